@@ -56,10 +56,11 @@ static opening never_held(const irx_engine *e)
 {
     bool at_once = e->options.takeover == IRX_TAKEOVER_FAST || e->options.kernel || e->is_lock;
     bool lifeless = !e->life_seen || IRX__LEFT_OUT(LIFE_SEEN);
-    if ((at_once && lifeless) || IRX__LEFT_OUT(NEVER_HELD_WAIT)) {
-        return after(e->sight_ns, "never held");
-    }
-    return after(irx__lost_lease_end(e), "never held for the takeover delay");
+    const opening way = (at_once && lifeless) || IRX__LEFT_OUT(NEVER_HELD_WAIT)
+                            ? after(e->sight_ns, "never held")
+                            : after(irx__lost_lease_end(e), "never held for the takeover delay");
+    const int64_t from_ns = irx__claims_absent_from(e);
+    return from_ns > way.base_ns ? after(from_ns, "any lost lease has run out") : way;
 }
 
 /* The way that the record leaves open, its epoch aside. */
@@ -223,7 +224,9 @@ static bool row_is_due(irx_engine *e)
  * them: then a STRIKE has to make room first. */
 static void join(irx_engine *e)
 {
-    if (e->crowded && IRX__RULE(FULL_STRIKES)) {
+    if (irx__row_check_is_due(e) && IRX__RULE(LOCK_READS_FIRST)) {
+        irx__request_read(e); /* a JOIN would hide that the row was missing */
+    } else if (e->crowded && IRX__RULE(FULL_STRIKES)) {
         e->crowded = false;
         e->struck = true;
         irx__request_strike(e);

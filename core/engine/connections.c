@@ -21,6 +21,7 @@ static void command_up(irx_engine *e, irx_id epoch)
     irx__request_lost(e);
     if (irx__record_epoch(e, epoch)) {
         irx__lead_epoch_over(e);
+        irx__row_check_begin(e);
     }
     e->renew_at_ns = e->now_ns;
     e->must_read = !irx__leads(e);

@@ -47,6 +47,8 @@ int64_t irx__backoff(const irx_engine *e, uint32_t attempt, uint64_t draw);
 
 void irx__observe_wall(irx_engine *e);
 void irx__observe_epoch(irx_engine *e);
+/* A time by which the present epoch had begun. Ask when this member has just learned of it. */
+int64_t irx__epoch_start(const irx_engine *e);
 /* When the record has been unchanged, or in quarantine, for a hold. No wall clock has a part in it. */
 int64_t irx__hold_end(const irx_engine *e);
 /* When any lease has ended that the store lost before the present, never-held record was made. */
@@ -120,6 +122,16 @@ bool irx__yields_to_waiter(const irx_engine *e);
 int64_t irx__waiter_turn(const irx_engine *e);
 void irx__evict_passed_waiters(irx_engine *e, const irx_op *claim);
 bool irx__spares_waiters(const irx_engine *e);
+
+/* ---- lost_locks.c: locks that a restart may have lost ---------------------------------------- */
+
+/* The member has reconnected to a new epoch. */
+void irx__row_check_begin(irx_engine *e);
+bool irx__row_check_is_due(const irx_engine *e);
+/* The step's member table was read while the check was due. */
+void irx__row_check_end(irx_engine *e);
+/* As irx__holders_first_until, for a record that has never been held. */
+int64_t irx__claims_absent_from(const irx_engine *e);
 
 /* ---- record.c: sights of the record ---------------------------------------------------------- */
 

@@ -81,6 +81,12 @@ static bool uses_clocks(const irx_engine *e)
            (e->options.takeover == IRX_TAKEOVER_FAST || IRX__LEFT_OUT(EXPIRY_FAST_ONLY));
 }
 
+int64_t irx__epoch_start(const irx_engine *e)
+{
+    const irx__observations *seen = e->observations;
+    return seen ? seen->epoch_ns - (uses_clocks(e) ? seen->prior_ns : 0) : e->now_ns;
+}
+
 int64_t irx__hold_end(const irx_engine *e)
 {
     const irx__observations *seen = e->observations;
@@ -104,7 +110,7 @@ int64_t irx__lost_lease_end(const irx_engine *e)
         return end_ns;
     }
     const bool is_same = irx_id_equal(e->claimed_epoch, e->epoch) || IRX__LEFT_OUT(LOCK_LOST_EPOCH);
-    if (is_same && IRX__RULE(LOCK_DELETED)) {
+    if (is_same ? IRX__RULE(LOCK_DELETED) : irx__takes_back(e->held_into, e->epoch)) {
         end_ns = e->sight_ns;
     } else if (!is_same && irx_id_equal(seen->epoch, e->epoch) && IRX__RULE(QUARANTINE_ONCE)) {
         end_ns = lesser(end_ns, seen->epoch_ns + irx__hold(e));

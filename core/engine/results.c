@@ -77,6 +77,10 @@ static void answered(irx_engine *e, const irx_result *result)
         e->poll_at_ns = irx__next_poll(e, irx__expiry_is_known(e));
     }
     irx__glance_answered(e);
+    if (irx__row_check_is_due(e) && e->flight.op.kind == IRX_OP_READ && !e->flight.op.beat_only &&
+        result->status != IRX_RESULT_EPOCH) {
+        irx__row_check_end(e);
+    }
 }
 
 /* The member's row is written, or, for one without a row, the record was read. */

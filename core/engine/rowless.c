@@ -14,7 +14,7 @@ static bool has_created(const irx_engine *e)
     const bool is_own =
         e->record.term == 0 && irx_id_equal(e->record.incarnation, e->flight.op.incarnation);
     return e->flight.op.kind == IRX_OP_CREATE && e->knowledge == IRX__PRESENT && !e->must_read &&
-           irx__same_epoch(e) &&
+           irx__same_epoch(e) && e->now_ns >= irx__claims_absent_from(e) &&
            (is_own || (irx_id_none(e->record.session) && IRX__LEFT_OUT(LOCK_QUEUES)));
 }
 

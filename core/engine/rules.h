@@ -229,7 +229,13 @@
     X(LOCK_DIRECT, "a free key is taken with one request, and released with another")              \
     X(LOCK_ADOPTS, "an election renews a direct lock that is held for a heartbeat")                \
     X(LOCK_RECHECKS, "and at once if its connection, presence or epoch changes")                   \
-    X(LOCK_HOLDERS_FIRST, "new attempts leave time for that after a change of the epoch")          \
+    X(LOCK_HOLDERS_FIRST, "after a restart, absent locks are left to their holders")               \
+    X(LOCK_READS_FIRST, "a member looks for its row then, before it writes it again")              \
+    X(LOCK_AWAITS_CHECK, "and takes no absent lock until it has looked")                           \
+    X(LOCK_ROW_KEPT, "only a missing row makes it wait for a whole lease")                         \
+    X(LOCK_LOSS_LASTS, "a second restart does not shorten that wait")                              \
+    X(LOCK_TAKES_BACK, "a holder may take its own lock back at once")                              \
+    X(LOCK_LOSS_PATIENT, "the wait neither fails a call nor uses up a grace period")               \
     X(LOCK_PAUSED, "a lock is not trusted across a jump of the wall clock")                        \
     X(LOCK_ADOPTS_LEASE, "its lease still counts from the request that took it")                   \
     X(LOCK_ADOPTS_PRESENCE, "and its record keeps naming the holder's presence")                   \

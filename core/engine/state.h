@@ -13,6 +13,7 @@
 #endif
 
 #include "engine/expiry.h"
+#include "engine/lost_locks.h"
 #include "engine/preference.h"
 #include "engine/rules.h"
 #include "engine/tries.h"
@@ -135,6 +136,8 @@ struct irx_engine {
     irx_id mismatched;  /* session of a holder with other settings, or of too old a release */
     uint64_t mismatched_beat;
     irx__observations *observations; /* null: it shares none */
+    irx__row_check *row_check;       /* null: it shares none */
+    irx_id held_into;                /* see lost_locks.h */
     irx_id unexpired;                /* session of a holder whose lease the store would not end */
     int64_t unexpired_ns;            /* when to ask about it again */
     bool must_read;
@@ -360,6 +363,12 @@ static inline bool irx__claimable_format(const irx_engine *e)
 {
     bool readable = e->record.format <= IRX_FORMAT && e->record.term < IRX__TERM_LIMIT - 1;
     return readable || IRX__LEFT_OUT(FORMAT_READ_ONLY);
+}
+
+/* Whoever held a lock when an epoch began knows that no other lease on it was lost. */
+static inline bool irx__takes_back(irx_id held_into, irx_id epoch)
+{
+    return !irx_id_none(held_into) && irx_id_equal(held_into, epoch) && IRX__RULE(LOCK_TAKES_BACK);
 }
 
 static inline irx_token irx__recorded_token(const irx_engine *e)

@@ -139,6 +139,8 @@ static void start(irx_engine *e)
         .preference = e->preference,
         .overtakes = e->overtakes,
         .observations = e->observations,
+        .row_check = e->row_check,
+        .held_into = e->held_into,
         .recalled = e->recalled,
         .grant = e->grant,
         .is_rowless = e->is_rowless,

@@ -128,10 +128,13 @@ int64_t irx__lock_revocation_delay(int64_t lease_ns)
     return IRX__RULE(LOCK_REVOKED_STAYS) ? delay_ns : 0;
 }
 
-/* A silent holder has to be outlasted, and a silent store does not. */
+/* A holder that is silent, or that the store has lost, has to be outlasted. A silent store does not. */
 static int64_t limit_of(const irx__lock_facts *facts, int64_t deadline_ns)
 {
     const int64_t patience_ns = irx__lock_patience(facts->timeout_ns);
+    if (facts->loss_end_ns > deadline_ns && IRX__RULE(LOCK_LOSS_PATIENT)) {
+        deadline_ns = facts->loss_end_ns;
+    }
     if (!facts->is_connected) {
         return deadline_ns + patience_ns;
     }
@@ -184,6 +187,9 @@ irx__lock_state irx__lock_judge_job(const irx__contender *c, const irx__lock_fac
     const bool has_lapsed = is_first && facts->is_granted;
     if (is_taken(c, facts, true) && !has_lapsed) {
         return IRX__LOCK_BUSY;
+    }
+    if (facts->now_ns < facts->loss_end_ns && IRX__RULE(LOCK_LOSS_PATIENT)) {
+        return IRX__LOCK_SILENT;
     }
     return sees_holder(c) && facts->is_connected && is_overdue(c, facts) ? IRX__LOCK_SILENT
                                                                          : IRX__LOCK_PENDING;

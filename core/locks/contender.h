@@ -26,6 +26,7 @@ typedef struct irx__lock_facts {
     int64_t lease_ns;    /* this member's or the holder's, whichever is longer */
     int64_t timeout_ns;  /* of the application's election */
     int64_t asked_ns;    /* since when the store owes that election an answer; 0: it owes none */
+    int64_t loss_end_ns; /* irx__lost_locks_end, for the first request's lease */
     bool is_wanted;      /* the key has a request, and the member is not closing */
     bool has_job;        /* a job has one of them; only irx__contender_move reads this */
     bool is_at_rest;     /* the key's election is stopped */
@@ -87,7 +88,7 @@ typedef enum irx__lock_state {
     IRX__LOCK_PENDING,
     IRX__LOCK_HELD,
     IRX__LOCK_BUSY,   /* its holder keeps renewing it; the request keeps waiting */
-    IRX__LOCK_SILENT, /* its holder does not renew it; the request outlasts the lease */
+    IRX__LOCK_SILENT, /* nobody is seen to renew it; the request outlasts the lease */
     IRX__LOCK_REFUSED /* the backend or its permissions allow no lock */
 } irx__lock_state;
 

@@ -77,13 +77,18 @@ static bool needs_engine(const irx__direct *d, const irx__direct_facts *facts)
 
 /* A new primary may lack locks that are still held. One request would take them before their holders,
  * which are reconnecting too, have found that out. */
-static int64_t rechecks_end(const irx__direct_facts *facts)
+static int64_t takes_from(const irx__direct_facts *facts)
 {
-    const int64_t pause_ns = facts->heartbeat_ns / 2;
-    if (!facts->seen->saw_restart || IRX__LEFT_OUT(LOCK_HOLDERS_FIRST)) {
-        return 0;
-    }
-    return facts->seen->epoch_ns + (pause_ns < RECHECK_MOST_NS ? pause_ns : RECHECK_MOST_NS);
+    const int64_t half_ns = facts->heartbeat_ns / 2;
+    const int64_t pause_ns = half_ns < RECHECK_MOST_NS ? half_ns : RECHECK_MOST_NS;
+    const irx__absent_lock lock = {
+        .check = facts->row_check,
+        .now_ns = facts->now_ns,
+        .lease_ns = facts->lease_ns,
+        .pause_until_ns = facts->seen->saw_restart ? facts->seen->epoch_ns + pause_ns : 0,
+        .epoch = facts->epoch,
+        .held_into = facts->held_into};
+    return irx__holders_first_until(&lock);
 }
 
 irx__direct_move irx__direct_next(irx__direct *d, const irx__direct_facts *facts)
@@ -96,8 +101,9 @@ irx__direct_move irx__direct_next(irx__direct *d, const irx__direct_facts *facts
         enter(d, IRX__DIRECT_IDLE, 0);
         return IRX__DIRECT_ADOPT;
     }
-    if (d->state == IRX__DIRECT_TAKING && d->due_ns < rechecks_end(facts)) {
-        d->due_ns = rechecks_end(facts);
+    if (d->state == IRX__DIRECT_TAKING) {
+        const int64_t from_ns = takes_from(facts);
+        d->due_ns = from_ns > d->due_ns ? from_ns : d->due_ns;
     }
     if (is_held || facts->now_ns < d->due_ns) {
         return IRX__DIRECT_WAIT;

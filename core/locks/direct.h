@@ -4,6 +4,7 @@
 #define IRX_DIRECT_H
 
 #include "engine/expiry.h"
+#include "engine/lost_locks.h"
 #include "engine/tries.h"
 #include "ledger/lock_batch.h"
 
@@ -41,6 +42,8 @@ typedef struct irx__direct_facts {
     uint64_t generation; /* of the connection; 0: it is down */
     irx_id epoch;
     irx_id process; /* its presence */
+    const irx__row_check *row_check;
+    irx_id held_into; /* irx__engine_held_into of the key's election */
 } irx__direct_facts;
 
 typedef enum irx__direct_move {

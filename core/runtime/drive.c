@@ -129,6 +129,9 @@ void irx__drive_feed(irx_election *e, irx_input *input)
         e->hub->observations.times_steady = e->class->times_steady;
         irx__engine_share(e->engine, &e->hub->observations);
     }
+    if (!e->owner) {
+        irx__engine_share_row_check(e->engine, &e->row_check);
+    }
     irx_engine_step(e->engine, input, outputs);
     note(e);
     if (input->kind == IRX_IN_START || input->kind == IRX_IN_MEDIUM_DOWN ||

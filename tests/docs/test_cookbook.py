@@ -69,7 +69,7 @@ def test_an_instance_that_lost_the_lock_does_not_begin(shared_redis, tmp_path):
     file.write_text(f"import {{ execSync }} from 'node:child_process';\n{text}")
     code, output, errors = program.run(None)
     assert (code, output) == (1, "")
-    assert "Error: the lock was lost" in errors
+    assert 'the lock "schema" was lost' in errors
 
 
 def migration_command(server: RedisServer, folder, tool: str) -> str:

@@ -108,7 +108,9 @@ static irx__direct_facts direct_facts(const member *m, const lock_key *key)
                                .seen = &key->observations,
                                .generation = key->resets + 1,
                                .epoch = epoch_of(m, key),
-                               .process = process_of(m)};
+                               .process = process_of(m),
+                               .row_check = &key->row_check,
+                               .held_into = irx__engine_held_into(&key->engine)};
 }
 
 static void send_direct(const member *m, lock_key *key, irx__lock_op op)
@@ -185,6 +187,7 @@ irx__lock_facts facts_of_key(const lock_key *key)
         .heartbeat_ns = HEARTBEAT_MS * MS,
         .lease_ns = TIMEOUT_MS * MS,
         .timeout_ns = TIMEOUT_MS * MS,
+        .loss_end_ns = irx__lost_locks_end(&key->row_check, TIMEOUT_MS * MS),
         .is_wanted = key->cookie || key->tried_ms > 0,
         .has_job = key->cookie,
         .is_at_rest = !key->engine.running,
@@ -384,6 +387,7 @@ void abandon_locks(member *m)
         irx__engine_make_steady(&key->engine);
         key->observations.has_store_clock = !has_plain_store;
         irx__engine_share(&key->engine, &key->observations);
+        irx__engine_share_row_check(&key->engine, &key->row_check);
     }
 }
 

@@ -74,6 +74,7 @@ typedef struct lock_key {
     irx__contender contender;
     irx__sight sight;
     irx__observations observations; /* each key has a store of its own */
+    irx__row_check row_check;       /* only ticks_lost_locks.c runs the election that writes it */
     irx_engine engine;
     irx_snapshot snapshot;
     irx_op op;

@@ -109,6 +109,7 @@ static bool prepare(irx__lock_key *key, irx__lease lease)
         e->options.ephemeral = e->class->forgets;
         irx__election_recast(e, true, false);
         irx__engine_make_lock(e->engine, e->options.ephemeral);
+        irx__engine_share_row_check(e->engine, &e->owner->row_check);
     }
     e->owner->seat.lock_lease_ns = irx__lock_lease(e->owner, (irx_lock_options){0}).timeout_ns;
     /* Elections that start in the same turn belong to the crowd before they are active. */

@@ -114,6 +114,8 @@ static irx__lock_facts facts_of(const irx__lock_key *key, irx_token *token)
         .heartbeat_ns =
             irx__heartbeat_beside(key->locks->owner, first ? first->lease.timeout_ns : IRX_NEVER),
         .timeout_ns = key->locks->owner->options.timeout_ns,
+        .loss_end_ns =
+            first ? irx__lost_locks_end(&key->locks->owner->row_check, first->lease.timeout_ns) : 0,
         .is_wanted = first,
         .is_at_rest = irx__election_is_at_rest(e),
         .is_granted = first && first->term > 0,
@@ -265,6 +267,11 @@ static void await_turn(irx__lock_key *key, int64_t now_ns)
     }
 }
 
+static irx_id held_into(const irx__lock_key *key)
+{
+    return key->election ? irx__engine_held_into(key->election->engine) : (irx_id){0};
+}
+
 /* True if the key has no use for an election now. */
 static bool move_directly(irx__lock_key *key, bool is_closing, int64_t now_ns)
 {
@@ -289,12 +296,14 @@ static bool move_directly(irx__lock_key *key, bool is_closing, int64_t now_ns)
     if (direct->state == IRX__DIRECT_HELD) {
         await_turn(key, now_ns);
     }
-    const irx__direct_facts facts = irx__route_facts(key->route, key->lease.timeout_ns);
+    if (wants && direct->state == IRX__DIRECT_TAKING && !direct->is_sent) {
+        key->lease = first->lease;
+    }
+    irx__direct_facts facts = irx__route_facts(key->route, key->lease.timeout_ns);
+    facts.held_into = held_into(key);
     const irx__direct_move next = irx__direct_next(direct, &facts);
     irx__route_place(key, next);
-    if (next == IRX__DIRECT_TAKE && wants) {
-        key->lease = first->lease;
-    } else if (next == IRX__DIRECT_ADOPT) {
+    if (next == IRX__DIRECT_ADOPT) {
         irx__lock_key_adopt(key);
         if (!keeps) {
             irx__lock_key_withdraw(key);
@@ -368,6 +377,23 @@ static void hasten_leave(irx_election *e)
     }
 }
 
+/* Only the key's election knows that this member may take the lock back, so it stays while that matters. */
+static bool keeps_for_return(irx__lock_key *key, int64_t now_ns)
+{
+    irx__locks *locks = key->locks;
+    if (irx_id_none(held_into(key)) || locks->was_stopping) {
+        return false;
+    }
+    const irx__absent_lock lock = {.check = &locks->owner->row_check,
+                                   .now_ns = now_ns,
+                                   .lease_ns = key->election->options.timeout_ns};
+    const int64_t until_ns = irx__holders_first_until(&lock);
+    if (now_ns < until_ns && until_ns < locks->wake_ns) {
+        locks->wake_ns = until_ns;
+    }
+    return now_ns < until_ns;
+}
+
 void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
 {
     const int64_t now_ns = irx__clock_boot_ns();
@@ -396,7 +422,8 @@ void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
     if (key->opens_until_ns > 0 && key->opens_until_ns < key->locks->wake_ns) {
         key->locks->wake_ns = key->opens_until_ns;
     }
-    if (!key->requests.first && !key->is_queued && irx__lock_key_is_at_rest(key)) {
+    if (!key->requests.first && !key->is_queued && irx__lock_key_is_at_rest(key) &&
+        !keeps_for_return(key, now_ns)) {
         irx__lock_key_retire(key);
     }
 }

@@ -132,6 +132,8 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
       });
 
     it('short locks go on after a restart, although their lease outlasts the test', async (t) => {
+      // Otherwise a busy disk delays the writes, and a kill loses the member's row.
+      if (kind !== 'postgres') await store.server.command('CONFIG', 'SET', 'appendfsync', 'always');
       const election = await started(t, optionsOf());
       const rounds = Array(8).fill(0);
       let isOver = false;

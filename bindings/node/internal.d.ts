@@ -74,7 +74,10 @@ export interface FailedRuns {
 interface Work {
   supervisor(
     policy: Partial<Policy>,
-    task: Pick<Task, 'name' | 'call' | 'report' | 'recovered' | 'isAlone' | 'noteWorking'>,
+    task: Pick<
+      Task,
+      'name' | 'call' | 'report' | 'recovered' | 'returnedEarly' | 'isAlone' | 'noteWorking'
+    >,
   ): { supervise(leadership: api.Leadership): Promise<void> };
   callOf(method: (leadership: api.Leadership) => unknown): Task['call'];
   /** Makes a standby report a leader that lacks the work of this name. */
@@ -92,6 +95,9 @@ interface Work {
   lastSuccess(job: string): number | null;
 }
 
+/** The warning that follows the name of work that has returned while this is still held. */
+export function earlyReturn(held: 'leadership' | 'partition' | 'key'): string;
+
 export interface GroupInternals {
   supervise(policy: Partial<Policy>, handler: Handler<number | string>): void;
   superviseKeys(options: object, policy: Partial<Policy>, handler: KeyHandler): void;
@@ -104,10 +110,10 @@ interface Handler<Unit> {
   call(unit: Unit, leadership: api.Leadership): unknown;
   report(unit: Unit, problem: Problem): void;
   recovered?(unit: Unit): void;
+  warn(unit: Unit, warning: Error): void;
 }
 
 interface KeyHandler extends Handler<api.Key> {
-  warn(key: api.Key, warning: Error): void;
   reportListing(error: Error): void;
 }
 

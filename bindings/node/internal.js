@@ -21,6 +21,7 @@ const {
 const { RUN_NOW } = require('./jobs/run-now.js');
 const { IS_LISTED } = require('./calls/handlers.js');
 const { isEnding, isInterruption } = require('./supervision/interruption.js');
+const { earlyReturn } = require('./supervision/early-return.js');
 const { CHECKED } = require('./feed/feed.js');
 const { REFRESH } = require('./keys/keys.js');
 const { LOCKS } = require('./locks/locks.js');
@@ -106,6 +107,7 @@ module.exports = {
   checkFeed,
   closeAll,
   defaults,
+  earlyReturn,
   effectiveOverlap,
   enter,
   hasCode,

@@ -1,6 +1,7 @@
 'use strict';
 // One call of runKeys(): makes the tasks of each owned partition match the last listing.
 
+const { earlyReturn } = require('../supervision/early-return.js');
 const { InterrexError } = require('../common/error.js');
 const { OpenCalls } = require('../partitions/open-calls.js');
 const { abortedOr, onAbort } = require('../common/signals.js');
@@ -51,12 +52,7 @@ class KeyRunner {
           'for that: call leadership.progress() once the task is ready, or raise startLimit';
         this.#warnOnce(key, story, 'TIMEOUT');
       },
-      returnedEarly: (key) => {
-        const story =
-          'has returned while the key is still owned, and is not called again until the key moves. Wait for ' +
-          'leadership.draining before returning, or throw to be restarted';
-        this.#warnOnce(key, story, 'STATE');
-      },
+      returnedEarly: (key) => this.#warnOnce(key, earlyReturn('key'), 'STATE'),
     };
   }
 

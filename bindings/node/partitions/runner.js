@@ -4,8 +4,9 @@
 
 const { checkOptions } = require('../common/arguments.js');
 const { supervisedFrame } = require('../supervision/current.js');
+const { earlyReturn } = require('../supervision/early-return.js');
 const { InterrexError } = require('../common/error.js');
-const { failure, isEnding } = require('../supervision/interruption.js');
+const { failure } = require('../supervision/interruption.js');
 const { settle } = require('../supervision/lead.js');
 const { DEFAULTS, Supervisor, readProgressTimeout } = require('../supervision/supervisor.js');
 const { WORK } = require('../supervision/work.js');
@@ -22,10 +23,12 @@ const { WORK } = require('../supervision/work.js');
  * @property {(partition: any, leadership: Leadership) => unknown} call
  * @property {(partition: Partition, problem: Problem) => void} report
  * @property {(partition: Partition) => void} [recovered]
- * @property {(partition: Partition) => void} [returnedEarly] - while the partition is still owned
+ * @property {(partition: Partition, warning: Error) => void} warn
  */
 
 class Runner {
+  /** Of an early return: one warning stands for all partitions. */
+  #hasWarned = false;
   #policy;
   #handler;
   #group;
@@ -69,7 +72,12 @@ class Runner {
       call: async (leadership, onProgress) => {
         const frame = supervisedFrame(leadership, onProgress, { partition });
         await settle(() => handler.call(partition, leadership), leadership, frame);
-        if (!isEnding(leadership)) handler.returnedEarly?.(partition);
+      },
+      returnedEarly: () => {
+        if (this.#hasWarned) return;
+        this.#hasWarned = true;
+        const message = `${handler.name(partition)} ${earlyReturn('partition')}`;
+        queueMicrotask(() => handler.warn(partition, new InterrexError(message, 'STATE')));
       },
       report: (problem) => {
         work()?.failed();
@@ -88,7 +96,6 @@ class Runner {
 /** The handler of run(), which reports by the group's events. @param {Handler['call']} call @param {Reports} reports @returns {Handler} */
 function handlerOf(call, reports) {
   const name = (/** @type {Partition} */ partition) => `the handler of partition ${partition}`;
-  let hasWarned = false;
   /** @param {'error' | 'warning'} kind @param {Partition} partition @param {unknown} error */
   const tell = (kind, partition, error) =>
     reports.tell(kind, Object.assign(/** @type {Error} */ (error), { partition }));
@@ -105,14 +112,7 @@ function handlerOf(call, reports) {
         tell('warning', partition, new InterrexError(message, 'TIMEOUT'));
       }
     },
-    returnedEarly(partition) {
-      if (hasWarned) return;
-      hasWarned = true;
-      const message =
-        `${name(partition)} has returned while the partition is still owned, and is not called again until the next ` +
-        'assignment. Wait for leadership.draining before returning, or throw to be restarted';
-      queueMicrotask(() => tell('warning', partition, new InterrexError(message, 'STATE')));
-    },
+    warn: (partition, warning) => tell('warning', partition, warning),
   };
 }
 

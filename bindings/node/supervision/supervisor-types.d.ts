@@ -63,6 +63,8 @@ export interface Task {
   noteWorking?(isWorking: boolean): void;
   /** Begins or ends the report of calls that keep failing later than `workingAfter`. */
   noteFailing?(isFailing: boolean): void;
+  /** The handler has returned although its leadership goes on. */
+  returnedEarly?(): void;
   /** The handler has returned, or has run for `resetAfter`. */
   recovered?(leadership: Leadership): void;
 }

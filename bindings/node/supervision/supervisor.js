@@ -153,6 +153,7 @@ class Supervisor {
       call.hasSucceeded = call.state === 'running';
       if (call.hasSucceeded) this.#recovered(leadership);
       if (call.hasSucceeded && !isEnding(leadership)) this.#slowFailures?.recovered();
+      if (call.hasSucceeded && !isEnding(own)) this.#task.returnedEarly?.();
     } catch (error) {
       if (!isEnding(own)) this.#fail(leadership, 'error', error);
       else if (!isInterruption(error, own)) this.#report({ kind: 'error', error, leadership });

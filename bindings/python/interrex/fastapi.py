@@ -63,6 +63,7 @@ def lifespan(
         leadership is over. If it raises, the error is logged and counted, and the worker resigns.
         If it is elected again, the job runs after a delay that grows from 0.25 s to 10 s.
         While a scheduled job is running, the worker restarts ``job`` instead of resigning.
+        If it returns, that is logged, and it is done until the next election.
     within : lifespan, optional
         The application's own lifespan. It wraps this one, so the job can use what it sets up.
         Its startup and shutdown can take locks and call the leader; this worker does not lead then.
@@ -162,6 +163,14 @@ class _JobScope(Scope):
         else:
             text = "%s failed; the next leader will retry"
             LOGGER.error(text, self.what, exc_info=error.__cause__)
+
+    def note_early_return(self) -> None:
+        LOGGER.warning(
+            "%s has returned while this worker still leads, and is not called again until the "
+            "next election: to keep working, return only once leadership.draining is true, or "
+            "raise to be restarted",
+            self.what,
+        )
 
 
 async def _work(

@@ -43,6 +43,7 @@ export class Group {
         failures.report(method, name(partition), problem);
       },
       recovered: (partition) => this.failing.get(partition)?.clear(method),
+      warn: (_, warning) => this.logger.warn(warning.message),
     });
   }
 }

@@ -5,7 +5,7 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Election, Leadership } from 'interrex';
-import { enter, isInterruption, ofElection, reportOf } from 'interrex/internal';
+import { earlyReturn, enter, isInterruption, ofElection, reportOf } from 'interrex/internal';
 import { Failures } from './failures.js';
 import { policyOf, type Supervision } from './supervision.js';
 
@@ -86,6 +86,7 @@ export class Handlers {
         }
       },
       recovered: () => this.failures.clear(handler),
+      returnedEarly: () => this.logger.warn(`${where} ${earlyReturn('leadership')}`),
       noteWorking: (isWorking) => work.noteWorking(nameIn(where), isWorking),
       isAlone: () => this.isAlone(),
     });

@@ -122,7 +122,10 @@ describe('environments', () => {
       } finally {
         await app.close();
       }
-      assert.deepEqual(logger.lines, []);
+      assert.deepEqual(
+        logger.lines.filter((line) => !line.includes('has returned while')),
+        [],
+      );
       assert.match(await server.command('KEYS', 'interrex:*'), /^\*0\r/, 'no real election ran');
     }
 

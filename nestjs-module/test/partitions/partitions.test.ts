@@ -121,6 +121,22 @@ describe('a group of partitions', () => {
     assert.deepEqual(failures, [{ handler, count: failures[0].count, error: 'bad event' }]);
   });
 
+  it('logs a method that returns while it owns its partition, once', async () => {
+    let calls = 0;
+    @Injectable()
+    class Brief {
+      @WhileOwner('imports')
+      async consume() {
+        calls++;
+      }
+    }
+    const logger = new RecordingLogger();
+    await instance(uniqueName(), { providers: [Brief] }, logger);
+    await until('it has run in each partition', () => calls === 4);
+    const early = /^warn .*Brief\.consume \(partition \d\) has returned while/;
+    assert.equal(logger.lines.filter((line) => early.test(line)).length, 1);
+  });
+
   it('leaves the partitions to the instance that can work on them', async () => {
     let calls = 0;
     @Injectable()

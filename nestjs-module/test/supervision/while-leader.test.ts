@@ -87,6 +87,25 @@ describe('@WhileLeader', () => {
     assert.ok(election.isLeader());
   });
 
+  it('logs a method that returns while it leads, and not one that returns at the drain', async () => {
+    const early = await testing(worker({}, async () => {}));
+    await until('it is logged', () => early.logger.lines.length > 0);
+    assert.match(
+      early.logger.lines.join('\n'),
+      /^warn .*@WhileLeader on Worker\.work has returned while this instance still leads.*$/,
+    );
+    let runs = 0;
+    const lasting = await testing(
+      worker({}, async ({ draining }) => {
+        runs++;
+        await new Promise((resolve) => draining.addEventListener('abort', resolve));
+      }),
+    );
+    await until('it runs', () => runs === 1);
+    await lasting.app.close();
+    assert.deepEqual(lasting.logger.lines, []);
+  });
+
   it('keeps trying alone, and resigns once another instance can lead', async () => {
     const options = { name: uniqueName(), ...LASTING };
     const terms: number[] = [];

@@ -3,12 +3,13 @@ import '../no-addon.js';
 import '../feed/feeds-mocked.test.js';
 import './testing.test.js';
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { Injectable } from '@nestjs/common';
 import { CronExpression, ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { Test } from '@nestjs/testing';
 import { LeaderElectionModule, LeaderElectionTestingModule, WhileLeader } from '@interrex/nestjs';
 import { LeaderCron } from '@interrex/nestjs/schedule';
-import { versions } from 'interrex';
+import { type Leadership, versions } from 'interrex';
 import { RecordingLogger, until } from '../support.js';
 
 describe('without an addon', () => {
@@ -26,9 +27,9 @@ describe('without an addon', () => {
     @Injectable()
     class Reports {
       @WhileLeader()
-      async watch() {
+      async watch({ draining }: Leadership) {
         calls.push('watch');
-        await until('the job has run', () => calls.includes('write'));
+        await once(draining, 'abort');
       }
       @LeaderCron(CronExpression.EVERY_YEAR, { name: 'report', catchUp: true })
       async write() {

@@ -197,6 +197,24 @@ async def test_a_job_that_is_not_awaited_is_called_once_and_said(caplog, name):
     assert len(calls) == 1
 
 
+@pytest.mark.parametrize("is_early", [True, False])
+async def test_a_job_that_returns_is_logged_if_it_still_leads(caplog, name, is_early):
+    election = aio.Election(name, url="memory:", **LASTING)
+    began = asyncio.Event()
+
+    async def job(leadership):
+        began.set()
+        while not (is_early or leadership.draining):
+            await asyncio.sleep(0.01)
+
+    application = FastAPI(lifespan=lifespan(election, job))
+    async with application.router.lifespan_context(application), asyncio.timeout(LIMIT):
+        await began.wait()
+        while is_early and not caplog.text:
+            await asyncio.sleep(0.01)
+    assert caplog.text.count("has returned while this worker still leads") == is_early
+
+
 def test_what_is_no_election_of_asyncio_is_refused(name):
     with pytest.raises(TypeError, match=r"aio\.Election, not interrex\._election\.Election"):
         lifespan(Election(name, url="memory:"))

@@ -339,6 +339,7 @@ RULES = [
             "bindings/python/interrex/_apscheduler/*",
             "bindings/python/interrex/_partitions/*",  # they restart a partition's failed handler
             "bindings/node/compat/raftq.js",  # raftq sends its data with every heartbeat
+            "bindings/node/compat/standby.js",  # polls for the old package, outside the election
             "nestjs-module/src/jobs/cron-job.ts",
             "nestjs-module/src/schedule.ts",
         ),

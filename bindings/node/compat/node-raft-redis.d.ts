@@ -16,7 +16,7 @@ export interface Options<Text = never> {
   kind?: string;
   /** This instance's metadata: any JSON value, up to 4 KiB. */
   meta?: any;
-  /** False: join without ever leading, while instances of node-raft-redis are still running. Default true. */
+  /** False: join without ever leading. Default true. */
   candidate?: boolean | Text;
 }
 

@@ -7,7 +7,7 @@ const { EventEmitter } = require('node:events');
 const { Election } = require('../election/election.js');
 const { InterrexError, configError, warn } = require('../common/error.js');
 const { asBoolean, asName } = require('../common/settings.js');
-const { findListened } = require('./predecessor.js');
+const { Standby, subscribers } = require('./predecessor.js');
 
 // The roles of an election in which it is trying to lead.
 const CONTENDING = new Set(['candidate']);
@@ -42,12 +42,10 @@ function deferred() {
 
 class Candidate extends EventEmitter {
   #election;
-  #place;
-  #kind;
   #mayLead;
   #state = 'follower';
   #arrival = null; // deferred, from start() to stop(): resolved when the first role is known
-  #question = null; // AbortController of the question for the old package
+  #standby; // of a candidate
 
   constructor(options) {
     super();
@@ -55,16 +53,17 @@ class Candidate extends EventEmitter {
     const { redis, meta, candidate } = options;
     const kind = asName(options.kind ?? '');
     const place = placeOf(redis);
-    this.#kind = kind;
     this.#mayLead = asBoolean(candidate) !== false;
     this.#election = new Election({
       ...place,
       name: `node-raft-redis:${kind}`,
+      // `kind` keeps elections apart here, and the package ignores a URL's keyPrefix too.
+      ...('url' in place && { namespace: 'interrex' }),
       protocol: 'quorum',
       meta: meta ?? null,
       ...(candidate === undefined ? {} : { candidate }),
     });
-    this.#place = place;
+    if (this.#mayLead) this.#standby = this.#standbyFor(place, kind);
     this.#election
       .on('elected', (leadership) => this.#elected(leadership))
       .on('defeated', ({ leader }) => this.#defeated(leader))
@@ -86,6 +85,7 @@ class Candidate extends EventEmitter {
     const arrival = deferred();
     this.#arrival = arrival;
     if (this.#mayLead) this.#become('candidate');
+    this.#standby?.expect();
     this.#election.start().then(
       () => {
         if (!this.#mayLead) arrival.resolve(); // there may be nobody to follow for long
@@ -96,12 +96,10 @@ class Candidate extends EventEmitter {
         if (this.#arrival === arrival) this.#arrival = null;
       },
     );
-    this.#warnOfPredecessor();
     return arrival.promise;
   }
 
   async stop() {
-    this.#question?.abort();
     this.#arrival?.reject(new InterrexError('the candidate was stopped', 'STOPPED'));
     this.#arrival = null;
     await this.#election.stop();
@@ -264,16 +262,16 @@ class Candidate extends EventEmitter {
 
   // ---- the old package -------------------------------------------------------------------------
 
-  async #warnOfPredecessor() {
-    this.#question = new AbortController();
-    const channel = `consensus-events:${this.#kind}`;
-    if (!(await findListened(this.#place, [channel], this.#question.signal))) return;
-    process.emitWarning(
-      `the channel ${channel} has subscribers, probably instances of node-raft-redis. They and this Candidate do not ` +
-        'see each other: run side by side, both elect a leader. Stop them first, or set candidate: false here until ' +
-        'they are gone (docs/operating/migrating.md)',
-      { type: 'InterrexWarning', code: 'INTERREX_NODE_RAFT_REDIS' },
-    );
+  #standbyFor(place, kind) {
+    return new Standby(this.#election, {
+      ...subscribers('node-raft-redis', place, [`consensus-events:${kind}`]),
+      warn: (message) =>
+        process.emitWarning(message, { type: 'InterrexWarning', code: 'INTERREX_NODE_RAFT_REDIS' }),
+      onSeen: () => {
+        this.#arrival?.resolve();
+        if (this.#state === 'candidate') this.#become('follower');
+      },
+    });
   }
 }
 

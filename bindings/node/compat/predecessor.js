@@ -1,56 +1,76 @@
 'use strict';
-// Asks a Redis server, once and in passing, whether somebody listens on a channel: that is how the instances of the
-// package that a compat module stands in for are noticed. It speaks just enough of Redis's protocol to ask that. It
-// holds up nothing, keeps no process alive, and where it can't know it finds nobody: it must never be needed.
+// Asks a Redis server whether somebody listens on a channel: that is how the instances of the package that a compat
+// module stands in for are noticed. It speaks just enough of Redis's protocol to ask that, and keeps no process alive.
 
 const net = require('node:net');
+const tls = require('node:tls');
+const { tlsOf } = require('../election/connection.js');
 const { urlOf } = require('../election/place.js');
+const { Standby } = require('./standby.js');
 
-const LIMIT_MS = 2000;
+const SILENCE_MS = 5000;
+/** An old instance is no subscriber while it reconnects. */
+const GRACE_MS = 3000;
 
 function words(...args) {
   return `*${args.length}\r\n${args.map((arg) => `$${Buffer.byteLength(arg)}\r\n${arg}\r\n`).join('')}`;
 }
 
-// Where the socket goes, and who knocks; null for what this can not speak to.
-function target(url) {
-  const { protocol, hostname, port, pathname, username, password } = new URL(url);
-  const credentials = [username, password].map(decodeURIComponent).filter(Boolean);
-  if (protocol === 'redis+socket:') return { path: decodeURIComponent(pathname), credentials };
-  if (protocol !== 'redis:') return null;
-  const host = decodeURIComponent(hostname).replace(/^\[|\]$/g, '');
-  return { host: host || 'localhost', port: Number(port || 6379), credentials };
-}
-
-/** Resolves with the first of the channels that anybody is subscribed to, if any; `signal` takes the question back. */
-function findListened(place, channels, signal) {
-  return new Promise((resolve) => {
-    let where;
-    try {
-      where = target(urlOf(place));
-    } catch {
-      where = null; // the core takes URLs that this one does not
-    }
-    if (where === null || signal.aborted) return resolve(undefined);
-    const { credentials, ...address } = where;
-    const socket = net.connect(address).setEncoding('utf8').unref();
-    const end = () => socket.destroy();
-    let reply = '';
-    socket.setTimeout(LIMIT_MS, end);
-    signal.addEventListener('abort', end, { once: true });
-    socket.on('connect', () => {
-      if (credentials.length > 0) socket.write(words('AUTH', ...credentials));
-      socket.write(words('PUBSUB', 'NUMSUB', ...channels) + words('QUIT'));
-    });
-    socket.on('data', (data) => (reply += data));
-    socket.on('error', end);
-    socket.on('close', () => {
-      signal.removeEventListener('abort', end);
-      // Each channel is followed by the number of its subscribers.
-      const count = (channel) => Number.parseInt(reply.split(`\r\n${channel}\r\n:`)[1]);
-      resolve(channels.find((channel) => count(channel) > 0));
-    });
+function connect(place, url) {
+  const { protocol, hostname, port, pathname, searchParams } = url;
+  if (protocol === 'redis+socket:' || protocol === 'unix:')
+    return net.connect(decodeURIComponent(pathname));
+  const host = decodeURIComponent(hostname).replace(/^\[|\]$/g, '') || 'localhost';
+  const address = { host, port: Number(port || 6379) };
+  if (protocol === 'redis:' || protocol === 'valkey:') return net.connect(address);
+  return tls.connect({
+    servername: net.isIP(host) ? undefined : host,
+    rejectUnauthorized: searchParams.get('rejectUnauthorized') !== 'false',
+    ...(place.redis && tlsOf(place.redis)),
+    ...address,
   });
 }
 
-module.exports = { findListened };
+/** Resolves with the first of the channels that has a subscriber, if any. */
+function ask(socket, channels) {
+  return new Promise((resolve, reject) => {
+    let reply = '';
+    const closed = () => reject(socket.errored ?? new Error('the connection was closed'));
+    const read = (data) => {
+      reply += data;
+      const refusal = /^-(.*)\r\n/m.exec(reply);
+      if (refusal) return socket.destroy(new Error(refusal[1]));
+      // Each channel is followed by the number of its subscribers.
+      const counts = [...reply.matchAll(/^:(\d+)\r\n/gm)];
+      if (counts.length < channels.length) return;
+      socket.off('data', read).off('close', closed);
+      resolve(channels.find((_, i) => counts[i][1] !== '0'));
+    };
+    socket.on('data', read).on('close', closed);
+    socket.write(words('PUBSUB', 'NUMSUB', ...channels));
+  });
+}
+
+function subscribers(name, place, channels) {
+  let socket;
+  async function look(signal) {
+    const text = urlOf(place);
+    // The old packages know a single server only.
+    if (/^\w+\+(sentinel|cluster|quorum):/i.test(text)) return undefined;
+    if (!socket || socket.destroyed) {
+      const url = new URL(text);
+      const own = (socket = connect(place, url).setEncoding('utf8').unref());
+      const end = () => own.destroy();
+      signal.addEventListener('abort', end);
+      own.setTimeout(SILENCE_MS, end).on('error', end);
+      own.on('close', () => signal.removeEventListener('abort', end));
+      const login = [url.username, url.password].map(decodeURIComponent).filter(Boolean);
+      if (login.length > 0) own.write(words('AUTH', ...login));
+    }
+    const channel = await ask(socket, channels);
+    return channel && `the channel ${channel} has subscribers, probably instances of ${name}`;
+  }
+  return { look, graceMs: GRACE_MS };
+}
+
+module.exports = { Standby, subscribers };

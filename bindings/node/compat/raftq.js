@@ -11,6 +11,7 @@ const { asNumber, converted } = require('../common/settings.js');
 const { EVENTS, Listeners, RECEIVED } = require('./raftq-listeners.js');
 const { Nodes, checkNode, isNode, nameOf } = require('./raftq-nodes.js');
 const { Storage, isNewer } = require('./raftq-storage.js');
+const { bar, standingBy } = require('./standby.js');
 
 const RaftRole = Object.freeze({
   CANDIDATE: 1,
@@ -53,6 +54,7 @@ class Raftq {
   #pause; // timer: a node that crashed takes part again when it fires
   #leaderless; // timer: runs from the moment at which no leader is known
   #isOverdue = false; // it has fired
+  #oldLeader = null; // timer: runs while a leader of the old package is heard
   #destroyed = false;
   #ending; // promise of the first destroy()
 
@@ -75,7 +77,7 @@ class Raftq {
   }
 
   #handle(type, message) {
-    if (RECEIVED.includes(type)) return this.#receive(message);
+    if (RECEIVED.includes(type)) return this.#receive(type, message);
     switch (type) {
       case 'serviceStarted':
         return this.#start(message?.node);
@@ -171,6 +173,7 @@ class Raftq {
     if (!isWanted()) return;
     // After a crash it is the same election, whose voter remembers what it has promised.
     this.#election ??= this.#open();
+    bar(this.#election, this.#oldLeader !== null);
     this.#election.start().catch(({ code, message }) => code === 'STOPPED' || this.#log(message));
     this.#look();
   }
@@ -252,8 +255,9 @@ class Raftq {
     return Object.defineProperty({ ...message }, 'data', data);
   }
 
-  #receive(message) {
+  #receive(type, message) {
     const { node, packet } = message ?? {};
+    if (type === 'dataReceived' && packet === undefined) return this.#heardOldLeader();
     if (!isNode(node) || typeof packet !== 'string') {
       this.#log(
         'a message came without node or packet: does the transport drop fields, or is an instance of raftq still running?',
@@ -262,6 +266,21 @@ class Raftq {
     }
     this.#nodes.heardFrom(node);
     this.#election?.receive(nameOf(node.id), Buffer.from(packet, 'base64'));
+  }
+
+  // Only an old leader counts. Old candidates get no votes from new nodes, so waiting for them could leave nobody to lead.
+  #heardOldLeader() {
+    if (this.#oldLeader !== null) return void this.#oldLeader.refresh();
+    const set = (timer) => {
+      this.#oldLeader = timer;
+      if (this.#election) bar(this.#election, timer !== null);
+      this.#look();
+    };
+    // The old nodes get an election time to miss their leader, and one to elect the next.
+    set(setTimeout(() => set(null), 2 * this.#options.maximumElectionTime).unref());
+    this.#log(
+      standingBy("a leader's data came without packet: raftq leads, or the transport drops fields"),
+    );
   }
 
   #tell(type, message) {

@@ -64,6 +64,7 @@ class Election extends EventEmitter {
   #handlers;
   #dependents;
   [Symbol.for('interrex.refresh')] = () => this.#conversation.refreshMembers(); // for compat
+  [Symbol.for('interrex.bar')] = (isBarred) => this.#standing.setBarred(isBarred); // likewise
 
   /**
    * @param {any} options

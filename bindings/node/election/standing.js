@@ -37,6 +37,8 @@ class Standing {
   #handle;
   #requests;
   #leaderships;
+  #isWanted = true;
+  #isBarred = false;
 
   /** @param {Handle} handle @param {Requests} requests @param {Leaderships} leaderships */
   constructor(handle, requests, leaderships) {
@@ -56,7 +58,8 @@ class Standing {
   /** @param {unknown} given @param {boolean} isRunning @returns {Promise<void>} */
   setEligible(given, isRunning) {
     const ask = (/** @type {boolean} */ isEligible) => {
-      const ticket = this.#handle.setEligible(isEligible, isRunning);
+      const ticket = this.#handle.setEligible(isEligible && !this.#isBarred, isRunning);
+      this.#isWanted = isEligible;
       if (!isEligible) this.#leaderships.givenUp('resigned');
       return ticket;
     };
@@ -65,6 +68,13 @@ class Standing {
       ask,
       /** @type {() => any} */ (() => this.#drained()),
     );
+  }
+
+  /** For a compat module: a barred member is not eligible, whatever the application has set. @param {boolean} isBarred */
+  setBarred(isBarred) {
+    this.#isBarred = isBarred;
+    this.#handle.setEligible(this.#isWanted && !isBarred, false);
+    if (isBarred) this.#leaderships.givenUp('resigned');
   }
 
   async #drained() {

@@ -77,37 +77,55 @@ describe('leader_lease', () => {
     assert.equal(await dataSource.getRepository(LeaderLease).count(), 1);
   });
 
-  // Side by side with the old package two lead: who starts the new one must hear of it.
-  it('is a table in use: it warns once, and leaves the table alone', async () => {
+  it('is a table in use: it stands by until the lock is free, and leaves the table alone', async () => {
     const logger = recorded();
     const schema = freshSchema();
     const lockId = freshLock();
-    await oldTable(schema, `${lockId}, 'old-one', now() + interval '15 s'`);
-    const one = await elector(await dataSourceOn(server), { lockId, schema });
+    const table = `"${schema}".leader_lease`;
+    const row = `${lockId}, 'old-one', now() + interval '1 h'`;
+    await oldTable(schema, row);
+    const config = { lockId, schema, renewalInterval: 300, jitterRange: 0 };
+    const one = await elector(await dataSourceOn(server), config);
+    assert.equal(one.amILeader(), false);
+    assert.match(logger.lines.join('\n'), /^warn .*in use by 'old-one'.*does not lead until.*$/);
+    assert.equal(one.election!.term, 0);
+    await server.say(`DELETE FROM ${table}`);
     await leaderOf(one);
-    const warnings = logger.lines.filter((line) => /in use by 'old-one'/.test(line));
-    assert.equal(warnings.length, 1);
-    assert.match(
-      warnings[0]!,
-      /warn .*both lead.*candidate: false.*docs\/operating\/migrating\.md/,
-    );
+    await server.say(`INSERT INTO ${table} VALUES (${row})`);
+    await until('it steps down for one that comes later', () => !one.amILeader());
     assert.equal(await kind(schema), 'r');
   });
 
+  it('is a table that is dropped: the view in its place is no old instance', async () => {
+    const schema = freshSchema();
+    const config = { lockId: freshLock(), schema };
+    await oldTable(schema);
+    const dataSource = await dataSourceOn(server);
+    const one = await elector(dataSource, config);
+    await leaderOf(one);
+    const { term } = one.election!;
+    await server.say(`DROP TABLE "${schema}".leader_lease`);
+    await elector(dataSource, config);
+    assert.equal(await kind(schema), 'v');
+    await new Promise((resolve) => setTimeout(resolve, 2500));
+    assert.deepEqual([one.amILeader(), one.election!.term], [true, term]);
+  });
+
   // An old instance that renews more seldom than its lease lasts is seen by its renewals alone.
-  it('is a table whose lease moves: it warns', async () => {
+  it('is a table whose lease moves: it stands by', async () => {
     const logger = recorded();
     const schema = freshSchema();
     const lockId = freshLock();
     await oldTable(schema, `${lockId}, 'slow-one', '2020-01-01'`);
     const config = { lockId, schema, leaseDuration: 900, renewalInterval: 300 };
-    await elector(await dataSourceOn(server), config);
+    const one = await elector(await dataSourceOn(server), config);
     assert.deepEqual(
       logger.lines.filter((line) => /in use/.test(line)),
       [],
     );
     await server.say(`UPDATE "${schema}".leader_lease SET expires_at = '2020-01-02'`);
     await until('it warns', () => logger.lines.some((line) => /in use by 'slow-one'/.test(line)));
+    assert.equal(one.amILeader(), false);
   });
 
   // The old package wrote the name into its SQL without quotes, so that its capitals were none.
@@ -146,8 +164,8 @@ describe('leader_lease', () => {
     });
     await elector(dataSource, { lockId, schema });
     await until('both are said', () => logger.lines.length === 2);
-    assert.match(logger.lines[0]!, /could not be created/);
-    assert.match(logger.lines[1]!, /in use by 'old-one'/);
+    assert.match(logger.lines.join(), /could not be created/);
+    assert.match(logger.lines.join(), /in use by 'old-one'/);
   });
 
   // A warning where nobody is would make the warning worthless.

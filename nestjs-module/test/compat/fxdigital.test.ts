@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { createRequire } from 'node:module';
 import { Global, Module } from '@nestjs/common';
+import { Test } from '@nestjs/testing';
 import { LeaderElectionTestingModule } from '@interrex/nestjs';
 import {
   LeaderElectionHelper,
@@ -165,28 +166,26 @@ describe('@fxdigital/nestjs-leader-election', () => {
     }
   });
 
-  it('warns where the old package, or a fork of it, is in use', async () => {
-    for (const channel of ['-heartbeat', 'heartbeat', 'of nobody']) {
-      const options = place();
+  it('stands by while the old package, or a fork of it, is in use', async () => {
+    async function subscribe({ prefix }: LeaderElectionOptions, channel: string) {
       const listener = connect(server.port, '127.0.0.1');
       later(() => listener.destroy());
-      listener.write(`SUBSCRIBE "nestjs-leader-election-${options.prefix}:${channel}"\r\n`);
+      listener.write(`SUBSCRIBE "nestjs-leader-election-${prefix}:${channel}"\r\n`);
       await new Promise((resolve) => listener.once('data', resolve));
-      const logger = new RecordingLogger();
-      const one = await instance({ ...options, candidate: false }, logger);
-      await until('it takes part', () => one.election.connected);
-      if (channel === 'of nobody') {
-        await closeAll();
-        assert.deepEqual(logger.lines, []);
-      } else {
-        await until('it warns', () => logger.lines.length > 0);
-        assert.match(
-          logger.lines.join(),
-          new RegExp(`warn .*:${channel} has subscribers, .*candidate: false`),
-        );
-        assert.equal(await one.isInElection(), true);
-      }
+      return listener;
     }
+    const options = place();
+    await subscribe(options, 'of nobody');
+    const old = await subscribe(options, '-heartbeat');
+    const logger = new RecordingLogger();
+    const one = await instance(options, logger);
+    await until('it warns', () => logger.lines.length > 0);
+    assert.match(logger.lines.join(), /warn .*:-heartbeat has subscribers, .*does not lead until/);
+    assert.equal(one.election.term, 0);
+    old.destroy();
+    await leaderOf(one);
+    await subscribe(options, 'heartbeat');
+    await until('it steps down', () => !one.election.isLeader());
   });
 
   it('takes options from a factory, and refuses those that name no place', async () => {
@@ -209,6 +208,16 @@ describe('@fxdigital/nestjs-leader-election', () => {
       const given = wrong as unknown as LeaderElectionOptions;
       await assert.rejects(instance(given), { code: 'CONFIG', message });
     }
+  });
+
+  it('looks for no old instance in an application whose election is a test double', async () => {
+    const builder = Test.createTestingModule({ imports: [LeaderElectionModule.forRoot(place())] });
+    const application = await LeaderElectionTestingModule.override(builder, {
+      leads: true,
+    }).compile();
+    later(() => application.close());
+    await application.init();
+    assert.equal(await application.get(LeaderElectionHelper).isLeader(), true);
   });
 
   it('has its helper in a unit test without a server', async () => {

@@ -1,5 +1,5 @@
 'use strict';
-// Candidate against node-raft-redis: each known fault of that package undone, and a warning where it still runs.
+// Candidate against node-raft-redis: each known fault of that package undone, and no leader where it still runs.
 
 const assert = require('node:assert/strict');
 const net = require('node:net');
@@ -241,56 +241,60 @@ describe('faults undone:', () => {
 });
 
 describe('beside the old package:', () => {
-  // Only the question for the old package goes by node:net. Once it is answered there is time for a warning.
   const WARN = `process.on('warning', ({ code, message }) => console.log('warning', code, message));
-const net = require('node:net');
-const { connect } = net;
-let answer = '';
-net.connect = (...args) =>
-  connect(...args)
-    .on('data', (data) => (answer += data))
-    .on('close', () => {
-      console.log('answer', JSON.stringify(answer));
-      setTimeout(() => candidate.start().then(() => candidate.stop()), 50);
-    });
 ${CHILD}`;
 
   /** An instance of the old package, as far as the server sees it: somebody on its channel. */
   async function oldInstance(t, port, kind, password) {
-    const socket = net.connect(port, '127.0.0.1');
+    const socket = net.connect(port, '127.0.0.1').on('error', () => {});
     t.after(() => socket.destroy());
     if (password) socket.write(`AUTH ${password}\r\n`);
     socket.write(`SUBSCRIBE consensus-events:${kind}\r\n`);
     let reply = '';
     socket.on('data', (data) => (reply += data));
     await until(() => reply.includes(':1\r\n'), 'it listens');
+    return socket;
   }
 
-  it('it warns where its channel is in use', async (t) => {
-    const kind = freshKind();
-    await oldInstance(t, server.port, kind);
-    const child = run(t, WARN, { redis: at(), kind });
-    const warning = await child.line('warning');
-    assert.match(warning, new RegExp(`^INTERREX_NODE_RAFT_REDIS .*consensus-events:${kind}`));
-    assert.match(warning, /both elect a leader.*candidate: false.*docs\/operating\/migrating\.md/);
-    assert.equal((await child.ended()).code, 0);
-  });
-
-  it('also with a password', async (t) => {
+  it('it starts as a follower, says why, and leads once the old instance has gone', async (t) => {
     const other = await startRedis({ password: 'a p@ss' });
     t.after(() => other.stop());
     const kind = freshKind();
-    await oldInstance(t, other.port, kind, '"a p@ss"');
+    const old = await oldInstance(t, other.port, kind, '"a p@ss"');
     const child = run(t, WARN, { redis: { url: other.url }, kind });
-    assert.match(await child.line('warning'), /^INTERREX_NODE_RAFT_REDIS/);
-    assert.equal((await child.ended()).code, 0);
+    assert.match(await child.line('started'), /follower$/);
+    assert.match(
+      await child.line('warning'),
+      new RegExp(`^INTERREX_NODE_RAFT_REDIS .*consensus-events:${kind}.*does not lead until`),
+    );
+    await sleep(2000);
+    assert.ok(!child.lines.includes('statechange leader'), child.lines.join());
+    old.destroy();
+    await child.line('elected');
   });
 
-  it('it says nothing where it is not', async (t) => {
+  it('it steps down for an old instance that comes later, but not for another kind', async (t) => {
+    const kind = freshKind();
     await oldInstance(t, server.port, freshKind());
-    const child = run(t, WARN, { redis: at(), kind: freshKind() });
-    assert.equal((await child.ended()).code, 0);
-    assert.match(await child.line('answer'), /:0\\r\\n\+OK/, 'it has asked');
-    assert.ok(!child.lines.some((line) => line.startsWith('warning')), child.lines.join());
+    const candidate = candidateOn(t, server, { kind });
+    await candidate.start();
+    assert.equal(candidate.state, 'leader');
+    await oldInstance(t, server.port, kind);
+    await until(() => candidate.state === 'follower', 'it steps down');
+    await candidate.election.setEligible(true);
+    await sleep(2500); // longer than a member waits after it has resigned
+    assert.equal(told(candidate, 'elected').length, 1);
+  });
+
+  it("it leaves the application's setEligible(false) in force", async (t) => {
+    const kind = freshKind();
+    const first = candidateOn(t, server, { kind });
+    await first.election.setEligible(false);
+    first.start();
+    await until(() => first.election.connected, 'it has joined');
+    await sleep(1000);
+    assert.deepEqual(told(first, 'elected'), []);
+    await first.election.setEligible(true);
+    await until(() => first.state === 'leader', 'it leads');
   });
 });

@@ -201,3 +201,22 @@ it('four processes over HTTP: the leader is killed, and followed', async (t) => 
   const second = await leaderOf(3, first);
   assert.deepEqual((await ask(second)).data, { shared: 1 });
 });
+
+it('stands by while a leader of the old package is heard, but not for its candidates', async (t) => {
+  const cluster = new Cluster(t);
+  const raft = await cluster.add('new');
+  const leads = () => raft.getRole() === RaftRole.LEADER;
+  const oldNodeSends = (type) => {
+    const message = { node: { id: 'old', time: 1 }, term: 1 };
+    const timer = setInterval(() => raft.dispatch(type, message), TIMES.heartbeat);
+    t.after(() => clearInterval(timer));
+    return timer;
+  };
+  oldNodeSends('voteRequestReceived');
+  await until(leads, 'it leads beside an old candidate');
+  const oldLeader = oldNodeSends('dataReceived');
+  await until(() => !leads(), 'it steps down');
+  for (const end = Date.now() + 4000; Date.now() < end; await sleep(10)) assert.ok(!leads());
+  clearInterval(oldLeader);
+  await until(leads, 'it leads once the old leader has gone');
+});

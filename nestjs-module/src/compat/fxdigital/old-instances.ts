@@ -1,41 +1,27 @@
-/**
- * Looks once, when Redis is first reached, whether instances of the old package are there, and warns if so: they and
- * this module do not see each other. It decides nothing.
- */
-import { Inject, Injectable, Logger, type OnModuleDestroy } from '@nestjs/common';
+/** Has this instance stand by while instances of the old package run, since they elect a leader of their own. */
+import { Inject, Injectable, Logger } from '@nestjs/common';
 import type { Election } from 'interrex';
-import { findListened } from 'interrex/compat/predecessor';
+import { Standby, subscribers } from 'interrex/compat/predecessor';
+import { asBoolean } from 'interrex/internal';
 import { getElectionToken, LOG_CONTEXT } from '../../common/constants.js';
 import { electionOptions, GIVEN, type LeaderElectionOptions } from './options.js';
 
 @Injectable()
-export class OldInstances implements OnModuleDestroy {
-  private readonly logger = new Logger(LOG_CONTEXT);
-  private readonly question = new AbortController();
-
+export class OldInstances {
   constructor(
-    @Inject(GIVEN) private readonly given: LeaderElectionOptions<string>,
+    @Inject(GIVEN) given: LeaderElectionOptions<string>,
     @Inject(getElectionToken()) election: Election,
   ) {
-    election.once('connected', () => void this.look());
-  }
-
-  onModuleDestroy(): void {
-    this.question.abort();
-  }
-
-  private async look(): Promise<void> {
-    const { redis } = electionOptions(this.given);
+    const { redis, candidate } = electionOptions(given);
+    if (asBoolean(candidate) === false) return;
     // The package has a hyphen there, its forks have none.
     const channels = ['-heartbeat', 'heartbeat'].map(
-      (end) => `nestjs-leader-election-${this.given.prefix}:${end}`,
+      (end) => `nestjs-leader-election-${given.prefix}:${end}`,
     );
-    const found = await findListened({ redis: redis! }, channels, this.question.signal);
-    if (found === undefined) return;
-    this.logger.warn(
-      `the channel ${found} has subscribers, probably instances of @fxdigital/nestjs-leader-election. They and this ` +
-        'instance do not see each other: run side by side, both elect a leader. Stop them first, or set candidate: false ' +
-        'here until they are gone (docs/operating/migrating.md)',
-    );
+    const logger = new Logger(LOG_CONTEXT);
+    new Standby(election, {
+      ...subscribers('@fxdigital/nestjs-leader-election', { redis: redis! }, channels),
+      warn: (message) => logger.warn(message),
+    }).expect();
   }
 }

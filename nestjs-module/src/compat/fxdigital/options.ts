@@ -9,7 +9,7 @@ import { asName } from '../../common/settings.js';
 export type LeaderElectionOptions<Text = never> = RedisOptions<Text> & {
   /** Instances with the same server, `db` and prefix elect one leader. */
   prefix: string;
-  /** False: take part without ever leading, while instances of the old package still run. Default true. */
+  /** False: take part without ever leading. Default true. */
   candidate?: boolean | Text | undefined;
 };
 

@@ -11,7 +11,7 @@ export interface LeaderElectorConfig<Text = never> {
   leaseDuration?: number | Text | undefined;
   /** How often the lease is renewed, in milliseconds; at most a third of it. Default 3000. */
   renewalInterval?: number | Text | undefined;
-  /** Accepted, and without effect: all waiting here is jittered anyway. */
+  /** Only lengthens the wait for an old instance to take over from another. Default 2000. */
   jitterRange?: number | Text | undefined;
   /** Accepted, and without effect: there is nothing to clean. */
   baseCleanInterval?: number | Text | undefined;
@@ -23,7 +23,7 @@ export interface LeaderElectorConfig<Text = never> {
   schema?: string | undefined;
   /** False: a migration makes table and view. Default true. */
   createTableOnInit?: boolean | Text | undefined;
-  /** False: take part without ever leading, while instances of the old package still run. Default true. */
+  /** False: take part without ever leading. Default true. */
   candidate?: boolean | Text | undefined;
   /** A `postgres://` URL as libpq reads it, instead of the settings of the DataSource. */
   url?: string | undefined;
@@ -36,11 +36,14 @@ export interface Settings {
   readonly createTable: boolean;
   readonly url: string | undefined;
   readonly election: Omit<ElectionOptions, 'url' | 'redis'> & { timeout: number };
+  /** The longest pause between two attempts of an old instance with these options. */
+  readonly oldPauseMs: number;
   readonly warnings: readonly string[];
 }
 
 export const DEFAULT_SCHEMA = 'public';
 const DEFAULT_LEASE_MS = 10_000;
+const OLD_DEFAULTS = { leaseDuration: 30_000, jitterRange: 2000 };
 const DEFAULT_RENEWAL_MS = 3_000;
 const LEASE_MS = { min: 30, max: 600_000 };
 const RENEWAL_MS = { min: 10, max: 60_000 };
@@ -184,6 +187,9 @@ export function settingsOf(given: LeaderElectorConfig<string>): Settings {
       ...(heartbeat > STALL_LIMIT_MS ? { stallLimit: heartbeat } : {}),
       ...(config.instanceId === undefined ? {} : { label: config.instanceId }),
     },
+    oldPauseMs:
+      (config.renewalInterval ?? (config.leaseDuration ?? OLD_DEFAULTS.leaseDuration) / 3) +
+      (config.jitterRange ?? OLD_DEFAULTS.jitterRange) / 2,
     warnings,
   };
 }

@@ -5,6 +5,7 @@
  */
 import { type BeforeApplicationShutdown, Logger, type OnModuleDestroy } from '@nestjs/common';
 import { Election, InterrexError } from 'interrex';
+import { Standby } from 'interrex/compat/predecessor';
 import type { DataSource, Repository } from 'typeorm';
 import { Shared } from '../../common/shared.js';
 import { asName } from '../../common/settings.js';
@@ -132,6 +133,7 @@ export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShut
     election.on('leader', (leader) => {
       if (leader !== null) this.settle();
     });
+    if (this.settings.election.candidate !== false) this.standBy(election);
     election.start().then(
       () => {
         opening = this.table.open();
@@ -145,6 +147,16 @@ export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShut
     );
     await settled;
     await opening; // it is under way by now, unless there is trouble
+  }
+
+  private standBy(election: Election): void {
+    new Standby(election, {
+      look: () => this.table.look(),
+      // Only the old leader has a row, and its standbys take over at their next attempt.
+      graceMs: this.settings.oldPauseMs,
+      warn: (message) => this.logger.warn(message),
+      onSeen: () => this.settle(),
+    }).expect();
   }
 
   private open(password: string | undefined): void {

@@ -147,6 +147,18 @@ int irx__url_read_query(const irx_url *url, const char *query, const irx__url_pa
     return failed;
 }
 
+bool irx__url_query_has(const char *query, const char *name)
+{
+    irx__span rest = {query + (*query == '?'), strlen(query) - (*query == '?')}, parameter;
+    while (rest.length > 0) {
+        irx__span_cut(&rest, '&', &parameter);
+        if (irx__span_is(name_of(parameter), name) && parameter.length > strlen(name) + 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int irx__url_split_query(const irx_url *url, const char *rest, irx__span *before,
                          const irx__url_parameter *known, void *target, irx_error *error)
 {

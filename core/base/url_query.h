@@ -36,6 +36,9 @@ const irx__url_parameter *irx__url_parameter_of(const irx__url_parameter *known,
 int irx__url_read_query(const irx_url *url, const char *query, const irx__url_parameter *known,
                         void *target, irx_error *error);
 
+/* Whether such a query has this parameter, with a value that is not empty. */
+bool irx__url_query_has(const char *query, const char *name);
+
 /* Reads the query of `rest`, in which no '@' may stand, and leaves *before: everything ahead of it.
  * `known` null: it may have no parameter. */
 int irx__url_split_query(const irx_url *url, const char *rest, irx__span *before,

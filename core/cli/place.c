@@ -18,7 +18,8 @@ const char *cli_url(const cli_arguments *arguments)
 bool cli_read_url(const cli_arguments *arguments, irx_url *url, const irx_medium_class **class)
 {
     irx_error error;
-    if (irx__medium_read_url(cli_url(arguments), url, class, &error) != 0) {
+    if (irx__medium_read_url(cli_url(arguments), url, class, &error) != 0 ||
+        irx__options_check_url(&arguments->options->settings, url, &error) != 0) {
         cli_say_error(&error);
         return false;
     }

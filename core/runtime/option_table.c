@@ -161,6 +161,7 @@ int irx__option_apply(irx__settings *settings, const char *key, const char *valu
     }
     for (size_t i = 0; i < OPTION_COUNT; i++) {
         if (strcmp(key, table[i].option.key) == 0) {
+            settings->has_namespace = settings->has_namespace || strcmp(key, "namespace") == 0;
             return irx__option_read(settings, &table[i], value, error);
         }
     }

@@ -165,6 +165,17 @@ static int check_medium(const irx__settings *settings, const irx_medium_class *m
     return 0;
 }
 
+int irx__options_check_url(const irx__settings *settings, const irx_url *url, irx_error *error)
+{
+    if (!url->has_key_prefix || settings->has_namespace) {
+        return 0;
+    }
+    return irx__error_option(error, "namespace", NULL,
+                             "is missing: the URL's keyPrefix does not apply to an election's "
+                             "keys, so give each environment its own namespace. The namespace "
+                             "\"interrex\" keeps an existing election");
+}
+
 int irx__options_resolve(const irx__settings *settings, const irx_medium_class *medium,
                          irx_engine_options *options, irx_error *error)
 {

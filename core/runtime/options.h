@@ -32,6 +32,7 @@ irx__pace irx__default_pace(const irx_medium_class *medium);
 typedef struct irx__settings {
     char name[IRX_NAME_MAX + 1]; /* empty: not given, which open refuses */
     char namespace_name[IRX_NAMESPACE_MAX + 1];
+    bool has_namespace; /* it was given, if only as the default */
     char meta[IRX_META_MAX + 1];
     char label[IRX_LABEL_MAX + 1]; /* empty: host:pid, filled in by open */
     int64_t heartbeat_ms;          /* 0: the profile's */
@@ -90,6 +91,9 @@ irx__pace irx__pace_of(const irx__settings *settings, const irx_medium_class *me
 
 /* The URL that was given, or else $INTERREX_URL. Null, with *error, if there is neither. */
 const char *irx__choose_url(const char *given, irx_error *error);
+
+/* Refuses a URL whose key prefix seems to keep elections apart, unless a namespace does that. */
+int irx__options_check_url(const irx__settings *settings, const irx_url *url, irx_error *error);
 
 /* Brings the settings together with what the medium can do, and has the engine check the whole. */
 int irx__options_resolve(const irx__settings *settings, const irx_medium_class *medium,

@@ -22,9 +22,8 @@ typedef struct survey {
 
 irx__command_place irx__command_place_of(const irx__settings *settings, const char *url)
 {
-    const char *space = settings->namespace_name;
-    return (irx__command_place){settings->name, strcmp(space, "interrex") == 0 ? NULL : space, url,
-                                &settings->access};
+    const char *space = settings->has_namespace ? settings->namespace_name : NULL;
+    return (irx__command_place){settings->name, space, url, &settings->access};
 }
 
 /* False if the election is stopped. */

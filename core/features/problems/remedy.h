@@ -7,7 +7,7 @@
 /* How the command finds an election. */
 typedef struct irx__command_place {
     const char *name;
-    const char *space;         /* null: the default namespace */
+    const char *space;         /* null: no namespace was given */
     const char *url;           /* masked, as irx_url.shown; null: it is not to be shown */
     const irx__access *access; /* may be null */
 } irx__command_place;

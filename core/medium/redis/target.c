@@ -146,6 +146,7 @@ int irx__redis_read_url(const char *text, const char *rest, irx_url *url, irx_er
     (void)text;
     target->tls = asks_for_tls(url);
     int failed = irx__url_split_query(url, rest, &path, irx__redis_parameters, target, error);
+    url->has_key_prefix = irx__url_query_has(rest + strcspn(rest, "?"), "keyPrefix");
     if (!failed) {
         failed = irx__url_split_authority(url, &path, &authority, error);
     }

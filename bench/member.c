@@ -4,7 +4,7 @@
  *
  * ELECTIONS elections called NAME, NAME.1, …, with MEMBERS members of this process in each, with the
  * options protocol, links and profile as PROTOCOL, LINKS and PROFILE in the environment have them.
- * Without PROFILE it is fast.
+ * Without PROFILE it is fast. Peers get the takeover fast, which is not their default.
  * It decides nothing and measures nothing but the moment at which is_leader was first seen to be
  * true, by CLOCK_MONOTONIC, which all processes of a host share. The lines it writes, and the one
  * question it answers, are in bench/harness/member.py. It ends when its stdin does. */
@@ -50,6 +50,7 @@ static void open_member(size_t index, const char *url, const char *name, size_t 
     const char *protocol = getenv("PROTOCOL"), *links = getenv("LINKS");
     const char *profile = getenv("PROFILE");
     if ((protocol && irx_options_set(options, "protocol", protocol)) ||
+        (strncmp(url, "peers:", 6) == 0 && irx_options_set(options, "takeover", "fast")) ||
         irx_options_set(options, "profile", profile ? profile : "fast") ||
         (links && irx_options_set(options, "links", links))) {
         die(irx_options_error(options)->text);

@@ -10,8 +10,10 @@ from __future__ import annotations
 
 import os
 import signal
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from itertools import pairwise
+from urllib.parse import quote
 
 from harness.failover import BENCH
 from harness.member import Cluster, Member
@@ -59,13 +61,14 @@ def leaderless_ms(spans: list[list[int]]) -> float:
 
 def measure(rolls: int, takeover: str, results: Results) -> list[object]:
     addresses = [f"127.0.0.1:{free_port()}" for _ in range(3)]
+    state = quote(tempfile.mkdtemp(dir=results.directory.resolve()))
     spans: list[list[int]] = []
     peers: dict[int, Peer] = {}
     order = iter([0, 1, 2, *[2, 1, 0] * rolls])
 
     def start() -> Peer:
         ordinal = next(order)
-        url = f"peers://{','.join(addresses)}?self={addresses[ordinal]}"
+        url = f"peers://{','.join(addresses)}?self={addresses[ordinal]}&dir={state}"
         peers[ordinal] = Peer(url, takeover, spans)
         return peers[ordinal]
 

@@ -103,7 +103,8 @@ def beside_raft(quick: bool, results: Results) -> None:
     results.table(heading, ["Signal, elector", "Median", "p99"], rows)
     for sent, scenario in scenarios.items():
         ours, theirs = (percentile(times[case], 0.5) for case in cases if case.sent == sent)
-        results.compare(f"{scenario}, `peers://`", "ms", ours, subjects["etcd raft"], theirs)
+        name = f"{scenario}, `peers://` with `takeover: 'fast'`"
+        results.compare(name, "ms", ours, subjects["etcd raft"], theirs)
 
 
 def packet_cost(results: Results) -> None:

@@ -1,5 +1,5 @@
 'use strict';
-// node publish.js ROUNDS DIRECTORY PEERS: milliseconds of a publish among three peers in this process, without and with
+// node publish.js ROUNDS DIRECTORY PEERS: milliseconds of a publish among three peers in this process, which save in
 // that directory, and of the file system's own syncs there. Prints JSON.
 
 const fs = require('node:fs');
@@ -25,11 +25,7 @@ function sync(path, text) {
 }
 
 async function main() {
-  const plain = await start(peers, '');
-  const saving = await start(
-    peers.replaceAll('127.0.', '127.1.'),
-    `&dir=${encodeURIComponent(directory)}`,
-  );
+  const saving = await start(peers, `&dir=${encodeURIComponent(directory)}`);
   const cases = {
     'write, fsync': () => sync(`${directory}/plain`, VALUE),
     'write, fsync, rename, fsync of the directory': () => {
@@ -37,7 +33,6 @@ async function main() {
       fs.renameSync(`${directory}/beside`, `${directory}/replaced`);
       sync(directory);
     },
-    'publish, in memory': () => plain.publish(VALUE),
     'publish, with dir': () => saving.publish(VALUE),
   };
   const times = {};

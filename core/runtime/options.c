@@ -193,9 +193,9 @@ int irx__options_resolve(const irx__settings *settings, const irx_medium_class *
     if (failed) {
         return failed;
     }
-    /* Peers know no steady sessions. Elsewhere the record keeps its word, so that profiles can be mixed. */
-    const bool needs_safe = settings->profile == IRX__PROFILE_STEADY && medium->has_voters;
-    int takeover = has_fast(medium) && !needs_safe ? IRX_TAKEOVER_FAST : IRX_TAKEOVER_SAFE;
+    /* Peers know no steady sessions, so under fast a reset connection gives two leaders. Elsewhere the
+     * record keeps its word, so that profiles can be mixed. */
+    int takeover = has_fast(medium) && !medium->has_voters ? IRX_TAKEOVER_FAST : IRX_TAKEOVER_SAFE;
     if (settings->takeover) {
         takeover = settings->takeover;
     }

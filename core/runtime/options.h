@@ -47,7 +47,7 @@ typedef struct irx__settings {
     int successor; /* 1: oldest, 2: newest */
     bool preempt;
     int protocol; /* irx_protocol */
-    int takeover; /* irx_takeover; 0: fast where the medium has presence */
+    int takeover; /* irx_takeover; 0: fast where the medium has presence and no voters */
     int profile;  /* irx__profile, as it was given: see irx__profile_of */
     bool candidate;
     bool hidden;

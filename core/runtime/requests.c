@@ -2,6 +2,7 @@
  * succeed, copies the bytes of the others, and queues them for the loop thread. The memory for
  * telling the outcome is taken here too, so that a request that was accepted always settles. This
  * file must never touch the loop thread's own fields. */
+#include "base/error.h"
 #include "runtime/election.h"
 #include "runtime/state.h"
 
@@ -250,6 +251,18 @@ int irx_election_ask_to_yield(irx_election *e, irx_id successor, uint64_t *ticke
     return irx__ask_to_yield(e, 0, successor, ticket);
 }
 
+int irx_election_check_saving(irx_election *e, irx_error *error)
+{
+    /* A page of the ledger is written only for requests that its owner has accepted. */
+    if (!e || e->owner || !e->url->is_unsaved) {
+        return 0;
+    }
+    return irx__error_set(error, IRX_ECONFIG,
+                          "this peer saves nothing, so a restart of all peers would repeat a job's "
+                          "ticks and lose the published value: add &dir=<a lasting directory> to "
+                          "the URL of every peer");
+}
+
 int irx_election_publish(irx_election *e, const void *value, size_t length, uint64_t *ticket)
 {
     return irx_election_publish_as(e, 0, value, length, ticket);
@@ -267,6 +280,10 @@ int irx_election_publish_as(irx_election *e, uint64_t term, const void *value, s
     }
     if (!e->class->has_value) {
         return IRX_EUNSUPPORTED;
+    }
+    failed = irx_election_check_saving(e, NULL);
+    if (failed) {
+        return failed;
     }
     if (!irx__holds(e, NULL)) { /* a member that does not lead needs no copy */
         return IRX_ENOTLEADER;

@@ -30,6 +30,7 @@ spec:
     metadata:
       labels: { app: billing }
     spec:
+      securityContext: { fsGroup: 1000 } # lets any user of the image write to the volume
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -47,7 +48,9 @@ spec:
             - name: SECRET
               valueFrom: { secretKeyRef: { name: billing-peers, key: secret } }
             - name: INTERREX_URL
-              value: peers://billing-0.billing-peers:7000,billing-1.billing-peers:7000,billing-2.billing-peers:7000?self=$(POD).billing-peers:7000&secret=$(SECRET)
+              value: peers://billing-0.billing-peers:7000,billing-1.billing-peers:7000,billing-2.billing-peers:7000?self=$(POD).billing-peers:7000&secret=$(SECRET)&dir=/var/lib/interrex
+          volumeMounts:
+            - { name: state, mountPath: /var/lib/interrex }
           ports:
             - { name: peers, containerPort: 7000 }
             - { name: http, containerPort: 8080 }
@@ -57,6 +60,13 @@ spec:
             failureThreshold: 5 # outlasts a failover, during which no pod has caught up
           livenessProbe:
             httpGet: { path: /healthz, port: http }
+  volumeClaimTemplates:
+    - metadata:
+        name: state
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 1Gi }
 ---
 # Node drains wait for the same signal.
 apiVersion: policy/v1

@@ -14,3 +14,8 @@ def test_the_api_server_accepts_every_field(place):
     assert created["Service"]["publishNotReadyAddresses"]
     assert created["StatefulSet"]["podManagementPolicy"] == "Parallel"
     assert created["PodDisruptionBudget"]["selector"] == created["StatefulSet"]["selector"]
+    (claim,) = created["StatefulSet"]["volumeClaimTemplates"]
+    (container,) = created["StatefulSet"]["template"]["spec"]["containers"]
+    (mount,) = container["volumeMounts"]
+    assert mount["name"] == claim["metadata"]["name"]
+    assert container["env"][-1]["value"].endswith(f"&dir={mount['mountPath']}")

@@ -17,6 +17,7 @@ enum { PEERS = 3 };
 
 static int ports[PEERS];
 static const char *takeover;
+static char directory[64]; /* of the saved states; empty: there are none */
 static bool is_patient; /* who joins only observes, and polls too seldom to find anything out so */
 
 static int draw_ports(void **state)
@@ -24,9 +25,25 @@ static int draw_ports(void **state)
     (void)state;
     takeover = "fast";
     is_patient = false;
+    directory[0] = '\0';
     for (int i = 0; i < PEERS; i++) {
         ports[i] = unprivileged_free_port();
     }
+    return 0;
+}
+
+static int draw_ports_and_directory(void **state)
+{
+    char unused[80];
+    draw_ports(state);
+    make_directory(directory, unused);
+    return 0;
+}
+
+static int drop_directory(void **state)
+{
+    (void)state;
+    remove_directory(directory);
     return 0;
 }
 
@@ -39,6 +56,11 @@ static irx_election *join_with(int self, const char *secret)
     if (self < PEERS) {
         length +=
             snprintf(url + length, sizeof url - (size_t)length, "&self=127.0.0.1:%d", ports[self]);
+    }
+    if (directory[0]) { /* a new one for each start, as after the loss of a disk */
+        static int starts;
+        length +=
+            snprintf(url + length, sizeof url - (size_t)length, "&dir=%s/%d", directory, ++starts);
     }
     if (secret) {
         snprintf(url + length, sizeof url - (size_t)length, "&secret=%s", secret);
@@ -197,7 +219,7 @@ static void await_value(irx_election *e, const char *text)
     fail_msg("%s was never seen", text);
 }
 
-/* No peer keeps anything but in memory, and every one of them is replaced here. */
+/* Every peer is replaced here by an empty one. */
 static void a_value_outlives_all_who_saw_its_publishing(void **state)
 {
     (void)state;
@@ -424,8 +446,10 @@ int main(void)
         cmocka_unit_test_setup(three_processes_need_no_server, draw_ports),
         cmocka_unit_test_setup(a_peer_may_come_back_empty, draw_ports),
         cmocka_unit_test_setup(without_a_majority_nobody_leads, draw_ports),
-        cmocka_unit_test_setup(a_value_outlives_all_who_saw_its_publishing, draw_ports),
-        cmocka_unit_test_setup(without_a_majority_nothing_is_published, draw_ports),
+        cmocka_unit_test_setup_teardown(a_value_outlives_all_who_saw_its_publishing,
+                                        draw_ports_and_directory, drop_directory),
+        cmocka_unit_test_setup_teardown(without_a_majority_nothing_is_published,
+                                        draw_ports_and_directory, drop_directory),
         cmocka_unit_test_setup(members_talk, draw_ports),
         cmocka_unit_test_setup(peers_have_one_secret, draw_ports),
         cmocka_unit_test_setup(strangers_are_seen_off, draw_ports),

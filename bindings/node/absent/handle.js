@@ -355,6 +355,8 @@ class StandIn {
     return this.#done();
   }
 
+  checkSaving() {}
+
   /** @param {Buffer} data */
   publish(data) {
     if (!this.#draining) this.#needToLead();

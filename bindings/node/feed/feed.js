@@ -3,6 +3,7 @@
 
 const { setTimeout } = require('node:timers'); // taken now, before a test fakes it
 const { argumentError, refusal } = require('../common/arguments.js');
+const { JOBS } = require('../jobs/once.js');
 const { outsideWork } = require('../supervision/current.js');
 const { DEPENDENTS } = require('../election/dependents.js');
 const { InterrexError, configError, tell } = require('../common/error.js');
@@ -60,6 +61,7 @@ class Feed {
     const { name } = settings;
     if (typeof source !== 'function')
       throw refusal("the feed's source", source, 'an async generator function', '');
+    Reflect.get(parent, JOBS).checkSaving(); // a feed publishes what it must remember
     this.name = name;
     this.#parent = parent;
     this.#electionName = `${parent.toJSON().name}.feed.${name}`;

@@ -27,7 +27,7 @@ const { shown } = require('../common/values.js');
 /** @import { JobRecord, JobRun, Leadership, RunOnceOptions, Token } from '../index.js' */
 /** @import { Requests } from '../election/requests.js' */
 /**
- * @typedef {{ onceBegin(request: object): number, onceEnd(ticket: number, outcome: number, isComplete?: boolean): boolean, onceFail(ticket: number, name: string, message: string): boolean, onceLastSuccess(ticket: number): number | null, onceOwed(ticket: number): Owed | null, jobs(): string } & AbortHandle} Handle
+ * @typedef {{ onceBegin(request: object): number, onceEnd(ticket: number, outcome: number, isComplete?: boolean): boolean, onceFail(ticket: number, name: string, message: string): boolean, onceLastSuccess(ticket: number): number | null, onceOwed(ticket: number): Owed | null, checkSaving(): void, jobs(): string } & AbortHandle} Handle
  * @typedef {{ attempt: number, token: Token }} Answer
  * @typedef {{ again: number, next: number, from: number, until: number }} Owed
  * @typedef {{ mode?: string, overlap?: string, cancelled?: Flag, [key: string]: unknown }} Request
@@ -131,6 +131,11 @@ class Jobs {
     this.#election = election;
     this.#onError = onError;
     this.aborts = new Aborts(handle);
+  }
+
+  /** Throws on a peer without `dir`, so that a scheduler fails before its first tick. */
+  checkSaving() {
+    this.#handle.checkSaving();
   }
 
   /** The jobs are declared before any event, whose listener might block. */
@@ -248,6 +253,7 @@ class Jobs {
   #begin(request) {
     const mode = MODES.indexOf(request.mode ?? 'run');
     const overlap = OVERLAPS.indexOf(request.overlap ?? 'allow');
+    if (MODES[mode] === 'run') this.checkSaving(); // that is no fault of an argument
     return withTypedErrors(() =>
       this.#handle.onceBegin(Object.assign({}, request, { mode, overlap })),
     );

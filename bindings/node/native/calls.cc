@@ -332,6 +332,7 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::SetMeta>("setMeta"),
                         InstanceMethod<&Handle::MetaOf>("metaOf"),
                         InstanceMethod<&Handle::Send>("send"),
+                        InstanceMethod<&Handle::CheckSaving>("checkSaving"),
                         InstanceMethod<&Handle::Publish>("publish"),
                         InstanceMethod<&Handle::Receive>("receive"),
                         InstanceMethod<&Handle::SetVoters>("setVoters"),

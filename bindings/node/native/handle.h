@@ -128,6 +128,7 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value SetMeta(const Napi::CallbackInfo &info);
     Napi::Value MetaOf(const Napi::CallbackInfo &info);
     Napi::Value Send(const Napi::CallbackInfo &info);
+    Napi::Value CheckSaving(const Napi::CallbackInfo &info);
     Napi::Value Publish(const Napi::CallbackInfo &info);
     Napi::Value Published(const Napi::CallbackInfo &info);
     Napi::Value OnceBegin(const Napi::CallbackInfo &info);

@@ -157,6 +157,15 @@ Napi::Value Handle::Send(const Napi::CallbackInfo &info)
     return Ticket(info.Env(), code, ticket);
 }
 
+// checkSaving(): throws if this member refuses jobs and publishes.
+Napi::Value Handle::CheckSaving(const Napi::CallbackInfo &info)
+{
+    irx_error error{};
+    return irx_election_check_saving(election_, &error) == IRX_OK
+               ? info.Env().Undefined()
+               : Throw(info.Env(), make_error_, error);
+}
+
 // publish(bytes, term): term 0 stands for the present leadership.
 Napi::Value Handle::Publish(const Napi::CallbackInfo &info)
 {
@@ -166,7 +175,7 @@ Napi::Value Handle::Publish(const Napi::CallbackInfo &info)
     int code = election_ == nullptr
                    ? IRX_ESTOPPED
                    : irx_election_publish_as(election_, term, data.Data(), data.Length(), &ticket);
-    return Ticket(info.Env(), code, ticket);
+    return code == IRX_ECONFIG ? CheckSaving(info) : Ticket(info.Env(), code, ticket);
 }
 
 // value(): the bytes of the newest published value that arrived here; none, or null, where there is

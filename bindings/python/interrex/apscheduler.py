@@ -133,6 +133,7 @@ def gate(
             known.name,
         )
     check_scheduler(made)
+    election._life.handle.check_saving()
     _Gate(made, election, Policy(options))
     made._interrex_election, made._interrex_options = election, options
     return scheduler

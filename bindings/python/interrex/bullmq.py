@@ -142,6 +142,7 @@ def feed_queue(
         read_flag("require_position", require_position),
     )
     own = election_options(candidate, takeover, election._dependents.options)
+    election._life.handle.check_saving()  # a feed publishes what it must remember
     own_name = f"{election.name}.feed.{name}"
     store: Store
     if is_postgres(queue):

@@ -125,7 +125,7 @@ void doctor_tell_guarantee(doctor *d, const irx_medium_class *class, const char 
         [IRX_GUARANTEE_TERM] = "one leader per term; two can overlap only if the store loses "
                                "contact with a live leader",
     };
-    irx_guarantee fast = class->watch ? class->guarantee_fast : d->safe;
+    irx_guarantee fast = class->watch && !class->has_voters ? class->guarantee_fast : d->safe;
     if (fast == d->safe) {
         doctor_tell(d, "guarantee", DOCTOR_OK, raise, "%s: %s", irx_guarantee_text(fast),
                     worth[fast]);

@@ -67,14 +67,18 @@ static int check(irx_election *e, const irx_once_request *request, const uint64_
                               "number, in Unix milliseconds)",
                               irx__tick_text(once->tick, text));
     }
-    if (!ticket && (once->mode <= IRX_ONCE_CATCH_UP || once->mode == IRX_ONCE_MANUAL ||
-                    once->mode == IRX_ONCE_KEEP || once->mode == IRX_ONCE_SCHEDULE)) {
+    const bool may_run = once->mode <= IRX_ONCE_CATCH_UP || once->mode == IRX_ONCE_MANUAL ||
+                         once->mode == IRX_ONCE_KEEP || once->mode == IRX_ONCE_SCHEDULE;
+    if (may_run && !ticket) {
         return irx__error_set(error, IRX_ECONFIG, "a request that may start a run needs a ticket");
     }
     if (!e->class->has_value) {
         return irx__error_set(error, IRX_EUNSUPPORTED,
                               "%s: does not support a published value, which the job ledger needs",
                               e->class->schemes[0]);
+    }
+    if ((may_run || once->mode == IRX_ONCE_ANNOUNCE) && irx_election_check_saving(e, error) != 0) {
+        return IRX_ECONFIG;
     }
     const bool needs_lock = overlap == IRX_OVERLAP_SKIP || overlap == IRX_OVERLAP_WAIT;
     return needs_lock ? irx__locks_check_backend(e->class, error) : 0;

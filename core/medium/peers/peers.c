@@ -187,6 +187,7 @@ static int peers_read_url(const char *text, const char *rest, irx_url *url, irx_
                               url->shown);
     }
     memcpy(target->hosts, authority.text, authority.length);
+    url->is_unsaved = target->self.host[0] != '\0' && target->directory[0] == '\0';
     return check_hosts(url, target, error);
 }
 

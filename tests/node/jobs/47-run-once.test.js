@@ -2,6 +2,9 @@
 // runOnce(): every member makes the same call, and the work is done once.
 
 const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const os = require('node:os');
+const path = require('node:path');
 const { describe, it } = require('node:test');
 const { Election } = require('interrex');
 const { TestElection } = require('interrex/testing');
@@ -282,8 +285,10 @@ describe('on other backends', { concurrency: true }, () => {
   it('peers://', async (t) => {
     const hosts = await Promise.all([1, 2, 3].map(async () => `127.0.0.1:${await freePort()}`));
     const name = freshName();
+    const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-peers-'));
+    process.once('exit', () => fs.rmSync(directory, { recursive: true }));
     const members = hosts.map((self) =>
-      open(t, { name, url: `peers://${hosts}?self=${self}`, ...pace }),
+      open(t, { name, url: `peers://${hosts}?self=${self}&dir=${directory}`, ...pace }),
     );
     await Promise.all(members.map((member) => member.start()));
     await handOver(members);

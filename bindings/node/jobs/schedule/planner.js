@@ -59,6 +59,7 @@ class TickPlanner {
 
   /** @param {ScheduleTable<any>} table @param {ScheduledJob} job @param {JobPolicy} policy */
   constructor(table, job, policy) {
+    table.ledger.checkSaving();
     this.#table = table;
     this.#election = table.election;
     this.#job = job;

@@ -313,6 +313,9 @@ class StandIn(Calling):
             self._counts["messages_sent"] += 1
             return self._done()
 
+    def check_saving(self) -> None:
+        """Accept every URL: the stand-in reads none."""
+
     def publish(self, value: bytes, as_term: int = 0) -> int:
         _check_size("value", value)
         with self._lock:

@@ -94,6 +94,7 @@ class Periods:
         life.refuse_fork()
         if life.partition is not None:
             raise error_for("CONFIG", "a partition's election has no every(): use run_once()")
+        life.handle.check_saving()
         with self._lock:
             # After a stop, an application's next startup adds its jobs again.
             if self._added_at_stop.get(job) == life.stops:

@@ -120,6 +120,8 @@ class Once(JobOptions):
 
     def send(self, life: Life, tickets: list[int] | None = None) -> None:
         """Hand it to the core. Whoever waits for the answer gives a list for its ticket."""
+        if self.mode == Mode.RUN:
+            life.handle.check_saving()  # that is no fault of an argument
         with_value_errors(life.handle.once_begin, self, tickets)
 
 

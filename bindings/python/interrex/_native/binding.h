@@ -49,6 +49,7 @@ bool irx__py_is_handle(PyObject *object);
 #define IRX_PY_METHODS(_)                                                                          \
     _(set_meta, irx__py_set_meta, METH_O)                                                          \
     _(send, irx__py_send, METH_VARARGS)                                                            \
+    _(check_saving, irx__py_check_saving, METH_NOARGS)                                             \
     _(publish, irx__py_publish, METH_VARARGS)                                                      \
     _(receive, irx__py_receive, METH_VARARGS)                                                      \
     _(add_voter, irx__py_add_voter, METH_VARARGS)                                                  \

@@ -103,6 +103,16 @@ PyObject *irx__py_send(PyObject *object, PyObject *args)
     return irx__py_ticket_or(code, ticket, story ? story : send_text(code, audience));
 }
 
+PyObject *irx__py_check_saving(PyObject *object, PyObject *unused)
+{
+    (void)unused;
+    irx_error error;
+    if (irx_election_check_saving(((irx__py_handle *)object)->election, &error) != 0) {
+        return irx__py_raise(error.code, error.text);
+    }
+    Py_RETURN_NONE;
+}
+
 /* (value, the term of the leadership that publishes it; by default the present one) */
 PyObject *irx__py_publish(PyObject *object, PyObject *args)
 {
@@ -116,6 +126,9 @@ PyObject *irx__py_publish(PyObject *object, PyObject *args)
     uint64_t ticket = 0;
     char text[IRX_ERROR_TEXT_MAX];
     int code = irx_election_publish_as(election, term, data, (size_t)length, &ticket);
+    if (code == IRX_ECONFIG) {
+        return irx__py_check_saving(object, NULL);
+    }
     return irx__py_ticket_or(
         code, ticket, size_text(code, "a value", (size_t)length, IRX_VALUE_MAX, text, sizeof text));
 }

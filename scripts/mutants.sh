@@ -70,6 +70,14 @@ PREEMPT_STRIKES         -
 PREEMPT_LEARNS          -
 PREEMPT_OLDEST          -
 PREEMPT_NO_REST         -
+IDLE_YIELDS             liveness            lease  safe prefer            5000  0
+IDLE_SOON               -
+IDLE_READS              -
+IDLE_FORGETS            -
+IDLE_RETRIES            -
+IDLE_HEAD_START         -
+IDLE_UNPLACED           -
+IDLE_DEFERS             -
 INELIGIBLE_YIELDS       handover            lease  safe prefer            5000  0
 LATE_STANDING           -
 GONE_MATCH              -

@@ -123,12 +123,23 @@ static int64_t stagger(const irx_engine *e)
 
 /* A stagger follows this member's own round trip, so a named or preferred successor that is farther
  * from the store would always lose. A preemption keeps the stagger, because it is tried again while
- * its favourite hangs. */
+ * its favourite hangs. An idle member's wait holds up no work. */
 static bool grants_head_start(const irx_engine *e)
 {
     const bool is_named = e->successor_known && IRX__RULE(SUCCESSOR_FIRST);
     const bool is_preferred = e->awaits_preferred && !is_successor(e);
-    return (is_named || is_preferred) && !e->sees_preemption && IRX__RULE(SUCCESSOR_HEAD_START);
+    const bool may_wait = !e->sees_preemption || (irx__is_idle(e) && IRX__RULE(IDLE_HEAD_START));
+    return (is_named || is_preferred) && may_wait && IRX__RULE(SUCCESSOR_HEAD_START);
+}
+
+/* A candidate without presence probably gets no notifications, and learns of a release by its polls. */
+static int64_t head_start(const irx_engine *e)
+{
+    if (e->awaits_unplaced && e->record.term > 0 && irx_id_none(e->record.session) &&
+        IRX__RULE(IDLE_DEFERS)) {
+        return irx__rest(e);
+    }
+    return grants_head_start(e) ? irx__head_start(e) : 0;
 }
 
 /* Until when a claim that is due has to wait since this member gave up: the others go first. Once one
@@ -179,8 +190,8 @@ static opening opening_now(const irx_engine *e)
         way.due_ns = quarantine_ns;
         way.why = "quarantine is over";
     }
-    if (grants_head_start(e) && way.due_ns < e->sight_ns + irx__head_start(e)) {
-        way.due_ns = e->sight_ns + irx__head_start(e);
+    if (head_start(e) > 0 && way.due_ns < e->sight_ns + head_start(e)) {
+        way.due_ns = e->sight_ns + head_start(e);
     }
     if (irx__yields_to_waiter(e) && way.due_ns < irx__waiter_turn(e)) {
         way.due_ns = irx__waiter_turn(e);
@@ -267,7 +278,7 @@ void irx__leader_advance(irx_engine *e)
         irx__request_strike(e);
     } else if (irx__request_eviction(e)) {
         return;
-    } else if (e->hinted) {
+    } else if (e->hinted || irx__preemption_reads(e)) {
         irx__request_read(e);
     } else {
         irx__want(e, e->renew_at_ns);

@@ -103,6 +103,7 @@ void irx__trouble_claimed(irx_engine *e);
 typedef struct irx__favourites {
     const irx_member *best;
     const irx_member *oldest;
+    uint64_t digest; /* of them all, and of which one leads */
 } irx__favourites;
 
 irx__favourites irx__members_look(irx_engine *e);
@@ -197,6 +198,8 @@ void irx__drain_advance(irx_engine *e);
 /* ---- preemption.c: handing over to a higher priority ----------------------------------------- */
 
 void irx__preemption_advance(irx_engine *e, irx__favourites favourites);
+/* True if an idle leader is to read the member table now. */
+bool irx__preemption_reads(irx_engine *e);
 
 /* ---- requests.c: the operation in flight ----------------------------------------------------- */
 

@@ -58,10 +58,23 @@ static bool is_preferred(const irx_engine *e, const place *other)
             other->preference.is_newest_first);
 }
 
+/* Is this member idle, and the other one not? */
+static bool relieves(const irx_engine *e, const place *other)
+{
+    return irx__is_idle(e) && !irx__preference_is_idle(other->preference) && IRX__RULE(IDLE_YIELDS);
+}
+
 static bool may_preempt(const irx_engine *e, const place *other)
 {
     return other->preference.priority > e->preference.priority &&
-           (other->preference.preempts || e->preference.preempts);
+           (other->preference.preempts || e->preference.preempts || relieves(e, other));
+}
+
+/* Where all are idle, idleness ranks nobody. */
+static bool has_preference(const irx_engine *e, irx__preference preference)
+{
+    return !irx__preference_is_default(irx__preference_given(preference)) ||
+           irx__preference_is_idle(preference) != irx__is_idle(e);
 }
 
 /* A JOIN that was given up may land after the one that followed it, and write an old presence into
@@ -96,10 +109,11 @@ irx__favourites irx__members_look(irx_engine *e)
     bool listed = false;
     e->rank = 0;
     e->others = 0;
-    e->sees_preference = !irx__preference_is_default(e->preference);
+    e->sees_preference = has_preference(e, e->preference);
     e->sees_preemption = e->preference.preempts;
     e->successor_known = false;
     e->awaits_preferred = false;
+    e->awaits_unplaced = false;
     for (size_t i = 0; i < input->member_count; i++) {
         const irx_member *member = &input->members[i];
         if (irx_id_equal(member->session, e->session)) {
@@ -115,16 +129,24 @@ irx__favourites irx__members_look(irx_engine *e)
             e->successor_known = true;
         }
         const place other = place_of(member, e->metas);
-        e->sees_preference = e->sees_preference || !irx__preference_is_default(other.preference);
+        e->sees_preference = e->sees_preference || has_preference(e, other.preference);
         e->sees_preemption = e->sees_preemption || other.preference.preempts;
-        if (!has_place(e, member) || !precedes(&other, &own)) {
+        /* Behind a pooler nobody has a presence, and a handover to the dead costs no work. */
+        const bool is_placed = has_place(e, member);
+        const bool counts = is_placed || (relieves(e, &other) && IRX__RULE(IDLE_UNPLACED));
+        if (!counts || !precedes(&other, &own)) {
             continue;
         }
-        e->rank += !irx_id_equal(member->session, holder);
-        e->awaits_preferred = e->awaits_preferred || is_preferred(e, &other);
+        const bool holds = irx_id_equal(member->session, holder);
+        e->rank += is_placed && !holds;
+        /* Where this member has a presence, a row without one is more likely a dead member's. */
+        const bool is_awaited = irx_id_none(e->process) || irx_id_equal(member->session, successor);
+        e->awaits_unplaced = e->awaits_unplaced || (!is_placed && is_awaited);
+        e->awaits_preferred = e->awaits_preferred || (is_placed && is_preferred(e, &other));
         if (!may_preempt(e, &other)) {
             continue;
         }
+        favourites.digest += member->session.hi + member->session.lo + member->process.lo + holds;
         if (precedes(&other, &best)) {
             best = other;
             favourites.best = member;

@@ -15,6 +15,10 @@ enum {
 };
 _Static_assert(IRX_PRIORITY_MAX < (long)ZERO, "a priority has 21 bits");
 
+/* Idle members keep their order within the priorities that are left below -IRX_PRIORITY_MAX. */
+enum { IDLE_SPAN = 24000, IDLE_ZERO = -IRX_PRIORITY_MAX - IDLE_SPAN - 1 };
+_Static_assert(IDLE_ZERO - IDLE_SPAN >= -ZERO, "an idle priority has 21 bits too");
+
 /* Whitespace alone is no JSON. */
 static const char NOTHING[4] = {'n', 'u', 'l', 'l'};
 
@@ -27,6 +31,26 @@ bool irx__preference_equals(irx__preference a, irx__preference b)
 bool irx__preference_is_default(irx__preference preference)
 {
     return irx__preference_equals(preference, (irx__preference){0});
+}
+
+irx__preference irx__preference_idle(irx__preference given)
+{
+    const int32_t kept = given.priority > IDLE_SPAN    ? IDLE_SPAN
+                         : given.priority < -IDLE_SPAN ? -IDLE_SPAN
+                                                       : given.priority;
+    return (irx__preference){.priority = IDLE_ZERO + kept,
+                             .is_newest_first = given.is_newest_first};
+}
+
+bool irx__preference_is_idle(irx__preference preference)
+{
+    return preference.priority < -IRX_PRIORITY_MAX;
+}
+
+irx__preference irx__preference_given(irx__preference preference)
+{
+    preference.priority -= irx__preference_is_idle(preference) ? IDLE_ZERO : 0;
+    return preference;
 }
 
 bool irx__preference_fits(irx__preference preference, size_t length)

@@ -17,6 +17,12 @@ enum { IRX__PREFERENCE_BYTES = 32 };
 
 bool irx__preference_equals(irx__preference a, irx__preference b);
 bool irx__preference_is_default(irx__preference preference);
+/* The preference of a member whose application has not used its leadership. Its priority is below
+ * all that can be set, so every release ranks it last and never hands over to it. */
+irx__preference irx__preference_idle(irx__preference given);
+bool irx__preference_is_idle(irx__preference preference);
+/* What was given, as far as an idle preference keeps it. */
+irx__preference irx__preference_given(irx__preference preference);
 /* Does a meta of this length leave room for the preference? */
 bool irx__preference_fits(irx__preference preference, size_t length);
 /* Appends it to a meta of `length` bytes, for which it must fit, and returns the new length. */

@@ -68,6 +68,14 @@
     X(PREEMPT_LEARNS, "a leadership that came back soon lengthens the next wait")                  \
     X(PREEMPT_OLDEST, "an unstable favourite does not keep a stable one waiting")                  \
     X(PREEMPT_NO_REST, "a preempted leader keeps its rank and does not rest")                      \
+    X(IDLE_YIELDS, "an idle leader hands over to a candidate that has work")                       \
+    X(IDLE_SOON, "and waits only briefly for it, however long the lease is")                       \
+    X(IDLE_READS, "an idle leader reads the member table as often")                                \
+    X(IDLE_FORGETS, "it backs off only while the same candidates leave its offers untaken")        \
+    X(IDLE_RETRIES, "and then for a minute at most")                                               \
+    X(IDLE_HEAD_START, "an idle member gives a successor its head start even where one preempts")  \
+    X(IDLE_UNPLACED, "an idle leader also hands over to a candidate without presence")             \
+    X(IDLE_DEFERS, "an idle member leaves a vacancy to such a candidate until that has polled")    \
     X(INELIGIBLE_YIELDS, "a member that stops being a candidate gives up leadership")              \
     X(LATE_STANDING, "a row that a late JOIN gave an old preference or candidacy is written anew") \
     X(GONE_MATCH, "GONE counts only for the process the record names")                             \

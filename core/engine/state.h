@@ -76,6 +76,8 @@ typedef struct irx__preemption {
     irx__favourite oldest;
     int64_t wait_ns;   /* as learnt from the last handover */
     int64_t handed_ns; /* when that began; 0: this member has led since */
+    uint64_t digest;   /* of the favourites, as last seen */
+    int64_t read_ns;   /* when an idle leader last asked for the member table */
     bool needs_strike;
 } irx__preemption;
 
@@ -168,6 +170,7 @@ struct irx_engine {
     uint32_t others; /* candidates but for this one */
     bool successor_known;
     bool awaits_preferred; /* after a release, a preference ranks another before this one */
+    bool awaits_unplaced;  /* this member is idle, and a candidate without presence may take over */
     bool sees_preemption;  /* a candidate has `preempt` */
     const char *metas;     /* of the step's member table */
     irx__preference preference;
@@ -283,6 +286,12 @@ static inline bool irx__same_token(irx_token a, irx_token b)
 static inline bool irx__leads(const irx_engine *e)
 {
     return e->role == IRX_ROLE_LEADER || e->role == IRX_ROLE_DRAINING;
+}
+
+/* Has its application never used its leadership? */
+static inline bool irx__is_idle(const irx_engine *e)
+{
+    return irx__preference_is_idle(e->preference);
 }
 
 /* Does it check on the leader, if its rank is low enough? */

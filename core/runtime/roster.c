@@ -103,8 +103,9 @@ bool irx__roster_look(irx_election *e)
  * front is chosen by the order of joining, so it must be the order of rank too. */
 bool irx__roster_takes_front(irx_election *e)
 {
+    const int32_t own = e->is_idle ? irx__preference_idle((irx__preference){0}).priority : 0;
     for (size_t i = 0; e->roster.omitted > 0 && i < e->roster.count; i++) {
-        if (irx__preference_of(&e->roster.members[i], e->roster.table->metas).priority < 0) {
+        if (irx__preference_of(&e->roster.members[i], e->roster.table->metas).priority < own) {
             return false;
         }
     }
@@ -211,7 +212,8 @@ int32_t irx__state_priority(irx_election *e, irx_id session)
 {
     pthread_mutex_lock(&e->lock);
     const irx_member *row = irx__roster_find(e, session);
-    const int32_t priority = row ? irx__preference_of(row, e->roster.table->metas).priority : 0;
+    const int32_t priority =
+        row ? irx__preference_given(irx__preference_of(row, e->roster.table->metas)).priority : 0;
     pthread_mutex_unlock(&e->lock);
     return priority;
 }

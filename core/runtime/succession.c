@@ -214,7 +214,8 @@ static bool is_preemption(const irx_election *e, irx_id successor)
     }
     const irx__preference low = irx__preference_of(from, e->roster.table->metas);
     const irx__preference high = irx__preference_of(to, e->roster.table->metas);
-    return high.priority > low.priority && (high.preempts || low.preempts);
+    return high.priority > low.priority && (high.preempts || low.preempts) &&
+           !irx__preference_is_idle(low);
 }
 
 static irx_succession_reason explain_vacancy(const irx_election *e, const irx_record *record)

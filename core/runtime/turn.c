@@ -176,6 +176,7 @@ void irx__drive_turn(irx_election *e)
     }
     irx__hub_begin(e->hub);
     irx__packets_take(e);
+    irx__standing_follow_use(e);
     irx__features_prepare(e); /* what they send leaves before a stop */
     run_commands(e);
     irx__features_advance(e);

@@ -3,7 +3,13 @@
 #include "driver.h"
 #include "engine/preference.h"
 
-enum { TIMEOUT_MS = 1500, STABLE_MS = 3 * TIMEOUT_MS, META_BYTES = 64, OWN_JOIN = 50 };
+enum {
+    TIMEOUT_MS = 1500,
+    STABLE_MS = 3 * TIMEOUT_MS,
+    IDLE_MS = 3000,
+    META_BYTES = 64,
+    OWN_JOIN = 50
+};
 
 static const irx__preference PLAIN = {0}, NEWEST = {.is_newest_first = true};
 static const irx__preference HIGH = {.priority = 1}, EAGER = {.priority = 1, .preempts = true};
@@ -324,6 +330,107 @@ static void but_only_a_stagger_if_any_candidate_preempts(void **state)
     const irx__preference preempts = {.preempts = true};
     assert_in_range(wait_for_successor(3000, preempts, PLAIN), 1, 10);
     assert_in_range(wait_for_successor(3000, PLAIN, preempts), 1, 10);
+    assert_in_range(wait_for_successor(3000, irx__preference_idle(PLAIN), preempts), 500, 510);
+}
+
+static void lead_idle(void)
+{
+    irx__engine_prefer(d->engine, irx__preference_idle(EAGER), true);
+    driver_lead(d);
+}
+
+static void an_idle_preference_is_the_lowest_and_keeps_the_order(void **state)
+{
+    (void)state;
+    const irx__preference lowest = {.priority = -IRX_PRIORITY_MAX};
+    const irx__preference highest = {.priority = IRX_PRIORITY_MAX};
+    assert_false(claims_at_once(irx__preference_idle(highest), OWN_JOIN + 1, lowest));
+    assert_true(
+        claims_at_once(irx__preference_idle(PLAIN), OWN_JOIN - 1, irx__preference_idle(lowest)));
+    assert_true(
+        claims_at_once(irx__preference_idle(HIGH), OWN_JOIN - 1, irx__preference_idle(PLAIN)));
+    assert_int_equal(irx__preference_given(irx__preference_idle(HIGH)).priority, 1);
+}
+
+static void an_idle_leader_hands_over_only_to_a_candidate_with_work(void **state)
+{
+    (void)state;
+    lead_idle();
+    add(60, irx__preference_idle((irx__preference){.priority = 9, .preempts = true}));
+    expect_no_handover(3 * STABLE_MS);
+    add(61, (irx__preference){.priority = -5});
+    expect_handover(61, IDLE_MS);
+}
+
+static void a_first_use_keeps_the_leadership(void **state)
+{
+    (void)state;
+    lead_idle();
+    add(60, PLAIN);
+    expect_no_handover(IDLE_MS - 100);
+    change(PLAIN, true);
+    expect_no_handover(3 * STABLE_MS);
+}
+
+static void an_idle_leader_with_a_long_lease_reads_often(void **state)
+{
+    (void)state;
+    irx_engine_options options = driver_options();
+    options.timeout_ns = 15000 * MS;
+    driver_free(d);
+    d = driver_new(&options);
+    irx__engine_note_metas(d->engine, metas);
+    lead_idle();
+    for (int i = 0; i < 3; i++) {
+        assert_in_range(serve_until(IRX_OP_READ, 15000), 0, IDLE_MS + 300);
+        driver_ok(d);
+    }
+    change(PLAIN, true);
+    assert_int_equal(serve_until(IRX_OP_READ, 15000), 15000);
+}
+
+/* Returns how long it had led, once it leads again. */
+static int64_t offer_in_vain(void)
+{
+    const int64_t led_ms = serve_until(IRX_OP_RELEASE, 200000);
+    serve_until(IRX_OP_CLAIM, STABLE_MS);
+    driver_ok(d);
+    assert_true(driver_leads(d));
+    return led_ms;
+}
+
+static void an_idle_leader_backs_off_for_a_minute_at_most(void **state)
+{
+    (void)state;
+    lead_idle();
+    add(60, PLAIN);
+    for (int i = 0; i < 5; i++) {
+        assert_in_range(offer_in_vain(), (IDLE_MS - 5) << i, 60005);
+    }
+    expect_handover(60, 60000);
+}
+
+static void a_new_worker_ends_the_back_off(void **state)
+{
+    (void)state;
+    lead_idle();
+    add(60, PLAIN);
+    offer_in_vain();
+    offer_in_vain();
+    remove_last();
+    add(61, PLAIN);
+    expect_handover(61, IDLE_MS);
+}
+
+static void an_idle_member_makes_way_for_a_worker_without_presence(void **state)
+{
+    (void)state;
+    lead_idle();
+    add(60, PLAIN);
+    d->members[d->member_count - 1].process = (irx_id){0};
+    expect_handover(60, IDLE_MS);
+    driver_ok(d);
+    assert_in_range(serve_until(IRX_OP_CLAIM, STABLE_MS), TIMEOUT_MS * 11 / 10, 2 * TIMEOUT_MS);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -347,6 +454,13 @@ int main(void)
         TEST(an_ineligible_leader_drains_and_stays_out),
         TEST(a_claim_that_lands_after_a_withdrawal_is_released),
         TEST(a_row_with_an_old_standing_is_written_anew),
+        TEST(an_idle_preference_is_the_lowest_and_keeps_the_order),
+        TEST(an_idle_leader_hands_over_only_to_a_candidate_with_work),
+        TEST(a_first_use_keeps_the_leadership),
+        TEST(an_idle_leader_with_a_long_lease_reads_often),
+        TEST(an_idle_leader_backs_off_for_a_minute_at_most),
+        TEST(a_new_worker_ends_the_back_off),
+        TEST(an_idle_member_makes_way_for_a_worker_without_presence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -212,9 +212,12 @@ static bool change_standing(sim_world *w, int who, const sim_fault *fault)
     if (m->stopped > 0) {
         return false;
     }
-    irx__preference preference = m->preference;
-    preference.priority = fault->kind == SIM_PRIORITY ? (int32_t)fault->by : preference.priority;
-    sim_prefer(w, who, preference, fault->kind == SIM_PRIORITY && m->options.candidate);
+    irx__preference given = irx__preference_given(m->preference);
+    given.priority = fault->kind == SIM_PRIORITY ? (int32_t)fault->by : given.priority;
+    given.preempts = w->plan->preempts[who] != 0;
+    const bool is_idle = irx__preference_is_idle(m->preference) && fault->kind != SIM_USE;
+    sim_prefer(w, who, is_idle ? irx__preference_idle(given) : given,
+               fault->kind != SIM_ELIGIBLE && m->options.candidate);
     return true;
 }
 
@@ -256,6 +259,7 @@ static bool member_fault(sim_world *w, int who, const sim_fault *fault, size_t i
     case SIM_SILENCE: silence(w, who); return true;
     case SIM_PUBLISH: return sim_register_publish(w, who);
     case SIM_PRIORITY:
+    case SIM_USE:
     case SIM_ELIGIBLE: return change_standing(w, who, fault);
     case SIM_STRAY: return sim_bus_stray(w, who, fault->by);
     default: return true; /* a window, and nothing else */

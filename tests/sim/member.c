@@ -301,6 +301,7 @@ void sim_member_open(sim_world *w, int who)
     irx__engine_note_metas(m->engine, sim_metas());
     m->preference = (irx__preference){(int32_t)w->plan->priority[who], w->plan->preempts[who] != 0,
                                       w->plan->newest[who] != 0};
+    m->preference = w->plan->idle[who] ? irx__preference_idle(m->preference) : m->preference;
     irx__engine_prefer(m->engine, m->preference, m->options.candidate);
     m->observations = (irx__observations){.has_store_clock = true};
     m->is_steady = w->plan->steady[who] != 0;

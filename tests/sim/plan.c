@@ -319,6 +319,13 @@ static void draw_preferences(sim_plan *plan, sim_kinds kinds)
             sim_plan_add(plan, fault);
         }
     }
+    for (int i = 0; i < plan->members && kinds & SIM_BIT(SIM_USE) && plan->seed % 3 != 0; i++) {
+        plan->idle[i] = sim_draw(&random, 3) != 0;
+        if (plan->idle[i] && sim_draw(&random, 3) == 0) {
+            sim_plan_add(plan,
+                         (sim_fault){between(&random, 0, plan->length_ms - 1), SIM_USE, i, 0, 0});
+        }
+    }
 }
 
 void sim_plan_draw(sim_plan *plan, uint64_t seed, const sim_wish *wished)

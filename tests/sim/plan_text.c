@@ -89,6 +89,7 @@ void sim_plan_print(const sim_plan *plan, FILE *file)
     print_row(file, "priorities", plan->priority, plan->members, 0);
     print_row(file, "preempt", plan->preempts, plan->members, 0);
     print_row(file, "newest", plan->newest, plan->members, 0);
+    print_row(file, "idle", plan->idle, plan->members, 0);
     print_row(file, "starts", plan->start_ms, plan->members, 0);
     for (int i = 0; i < plan->members; i++) {
         if (plan->observer[i]) {
@@ -176,6 +177,8 @@ bool sim_head_parse(const char *line, sim_plan *plan)
         read_row(line + at, plan->preempts);
     } else if (strcmp(word, "newest") == 0) {
         read_row(line + at, plan->newest);
+    } else if (strcmp(word, "idle") == 0) {
+        read_row(line + at, plan->idle);
     } else if (strcmp(word, "starts") == 0) {
         read_row(line + at, plan->start_ms);
     } else if (strcmp(word, "observer") == 0 && number >= 1 && number <= SIM_MEMBERS_MAX) {

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-enum { META_BYTES = 64, METAS = 4 * (SIM_PRIORITY_MOST - SIM_PRIORITY_LEAST + 1) };
+enum { META_BYTES = 64, METAS = 8 * (SIM_PRIORITY_MOST - SIM_PRIORITY_LEAST + 1) };
 
 static char metas[METAS * META_BYTES];
 
@@ -15,7 +15,8 @@ const char *sim_metas(void)
 
 void sim_meta_point(irx_member *row, irx__preference preference)
 {
-    const int index = 4 * (preference.priority - SIM_PRIORITY_LEAST) + 2 * preference.preempts +
+    const int index = 8 * (irx__preference_given(preference).priority - SIM_PRIORITY_LEAST) +
+                      4 * irx__preference_is_idle(preference) + 2 * preference.preempts +
                       preference.is_newest_first;
     assert(index >= 0 && index < METAS);
     row->meta_at = (size_t)index * META_BYTES;
@@ -46,7 +47,10 @@ static void note_event(sim_world *w, int who, const irx_input *input, const irx_
     } else if (output->event.kind == IRX_DRAINING) {
         m->is_preempted = is_transfer && input->kind != IRX_IN_TRANSFER;
         w->report->preemptions += m->is_preempted;
-        if (m->is_preempted && input->now_ns - m->elected_ns < 3 * m->options.timeout_ns) {
+        const bool is_brief =
+            irx__preference_is_idle(m->preference) && m->options.timeout_ns > 1000 * SIM_MS;
+        const int64_t least_ns = 3 * (is_brief ? 1000 * SIM_MS : m->options.timeout_ns);
+        if (m->is_preempted && input->now_ns - m->elected_ns < least_ns) {
             sim_fail(w, SIM_INV_HANDOVER, "member %d is preempted without a wait", who + 1);
         }
     } else if (output->event.kind == IRX_DEFEATED && is_transfer && m->is_preempted) {
@@ -109,7 +113,8 @@ bool sim_awaits_preemption(sim_world *w, int leader, int64_t timeout_ns)
     const irx__preference own = w->members[leader].preference;
     for (int i = 0; i < w->plan->members; i++) {
         const irx__preference other = w->members[i].preference;
-        if (other.priority <= own.priority || !(other.preempts || own.preempts) ||
+        const bool relieves = irx__preference_is_idle(own) && !irx__preference_is_idle(other);
+        if (other.priority <= own.priority || !(other.preempts || own.preempts || relieves) ||
             !candidate_row(w, i)) {
             continue;
         }

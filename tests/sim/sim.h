@@ -57,7 +57,8 @@ enum { SIM_MEMBERS_MAX = 9, SIM_FAULTS_MAX = 96, SIM_TEXT_MAX = 320 };
     X(ELIGIBLE, "eligible", ASK,     "it is no candidate for a time: only with preferences")                   \
     X(EXIT,     "exit",     MEMBERS, "a crash that the kernel proves to the others or to a sidecar: only with steady members") \
     X(RESET,    "reset",    STORE,   "the server closes every connection: only in plans of maintenance") \
-    X(STEP,     "step",     DRIFT,   "its wall clock steps by `by` ms: only in plans with clocks")
+    X(STEP,     "step",     DRIFT,   "its wall clock steps by `by` ms: only in plans with clocks")        \
+    X(USE,      "use",      ASK,     "it is idle no more: only with preferences")
 // clang-format on
 
 typedef enum sim_kind {
@@ -73,7 +74,7 @@ typedef uint64_t sim_kinds;
 #define SIM_BIT(kind) (UINT64_C(1) << (kind))
 
 /* Plans have preferences if one of these is wished. */
-#define SIM_PREFERRING (SIM_BIT(SIM_PRIORITY) | SIM_BIT(SIM_ELIGIBLE))
+#define SIM_PREFERRING (SIM_BIT(SIM_PRIORITY) | SIM_BIT(SIM_ELIGIBLE) | SIM_BIT(SIM_USE))
 
 /* Plans have steady members if the first is wished, and nothing but routine outages if the second is. */
 #define SIM_STEADY SIM_BIT(SIM_EXIT)
@@ -112,6 +113,7 @@ typedef struct sim_plan {
     int64_t priority[SIM_MEMBERS_MAX];
     int64_t preempts[SIM_MEMBERS_MAX]; /* 0 or 1 */
     int64_t newest[SIM_MEMBERS_MAX];   /* 0 or 1 */
+    int64_t idle[SIM_MEMBERS_MAX];     /* 0 or 1: in each life, until a SIM_USE */
     int64_t steady[SIM_MEMBERS_MAX];   /* 0 or 1 */
     bool is_maintenance;               /* every fault is one that a steady lease outlives */
     bool has_clocks;                   /* see clock_plan.c */

@@ -23,7 +23,7 @@ static void every_invariant_holds_under_all_faults(void **state)
     const uint64_t seeds = tests && strcmp(tests, "all") == 0 ? 10000 : 600;
     sim_wish wish = {0};
     assert_true(sim_kinds_parse("all,prefer", &wish.kinds));
-    uint64_t preemptions = 0, priorities = 0, withdrawals = 0;
+    uint64_t preemptions = 0, priorities = 0, withdrawals = 0, uses = 0;
     for (uint64_t seed = 1; seed <= seeds; seed++) {
         sim_plan plan;
         sim_plan_draw(&plan, seed, &wish);
@@ -31,8 +31,9 @@ static void every_invariant_holds_under_all_faults(void **state)
         preemptions += report.preemptions;
         priorities += report.faults[SIM_PRIORITY];
         withdrawals += report.faults[SIM_ELIGIBLE];
+        uses += report.faults[SIM_USE];
     }
-    assert_true(preemptions > 100 && priorities > 100 && withdrawals > 100);
+    assert_true(preemptions > 100 && priorities > 100 && withdrawals > 100 && uses > 100);
 }
 
 /* Four members that start in turn; the last is the favourite. */
@@ -170,6 +171,98 @@ static void newest_first_makes_a_rolling_deploy_one_handover(void **state)
     }
 }
 
+/* Four members that start in turn, with every mix of preferences. Those from `first_worker` on have work. */
+static sim_plan with_idle(uint64_t seed, int first_worker, int64_t length_ms)
+{
+    sim_plan plan = with_favourite(seed, length_ms);
+    for (int i = 0; i < plan.members; i++) {
+        plan.idle[i] = i < first_worker;
+        plan.priority[i] = seed & 2 ? 2 - i : 0;
+        plan.preempts[i] = (seed & 4) != 0;
+        plan.newest[i] = (seed & 8) != 0;
+    }
+    return plan;
+}
+
+static void an_idle_leader_hands_over_once_whatever_the_preferences(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 32; seed++) {
+        const sim_plan plan = with_idle(seed, seed < 16 ? 3 : 1, 60000);
+        const sim_report report = run(&plan);
+        assert_int_equal(report.preemptions, 1);
+        assert_int_equal(report.elected, 2);
+    }
+}
+
+static void leadership_stays_where_no_candidate_has_work(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 32; seed++) {
+        sim_plan plan = with_idle(seed, seed < 16 ? 4 : 3, 60000);
+        plan.priority[0] = SIM_PRIORITY_LEAST;
+        if (seed >= 16) {
+            sim_plan_add(&plan, (sim_fault){1000, SIM_ELIGIBLE, 3, plan.length_ms - 1000, 0});
+            sim_plan_add(&plan, (sim_fault){plan.length_ms - 100, SIM_RESIGN, 0, 0, 0});
+        }
+        const sim_report report = run(&plan);
+        assert_int_equal(report.faults[SIM_RESIGN], seed >= 16); /* the first member still led */
+        assert_in_range(report.elected, 1, seed < 16 ? 1 : 3);
+    }
+}
+
+static void members_that_find_work_together_keep_their_leader(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 16; seed++) {
+        sim_plan plan = with_idle(seed, 4, 30000);
+        for (int i = 0; i < plan.members; i++) {
+            sim_plan_add(&plan, (sim_fault){10000 - (int64_t)i * 900, SIM_USE, i, 0, 0});
+        }
+        assert_int_equal(run(&plan).elected, 1);
+    }
+}
+
+/* The waits double from 3 s to a minute. Two idle members may each back off in turn. */
+static void an_idle_leader_backs_off_from_a_worker_that_cannot_lead(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 16; seed++) {
+        sim_plan plan = with_idle(seed, 3, 600000);
+        plan.stall_limit_ms = 1000;
+        sim_plan_add(&plan, (sim_fault){1000, seed % 3 ? SIM_PAUSE : SIM_SILENCE, 3,
+                                        plan.length_ms - 1000, 0});
+        const sim_report report = run(&plan);
+        assert_in_range(report.preemptions, 12, 26);
+        assert_int_equal(report.elected, report.preemptions + 1);
+    }
+}
+
+static void a_dead_worker_gets_no_handover(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 16; seed++) {
+        sim_plan plan = with_idle(seed, 3, 30000);
+        sim_plan_add(&plan, (sim_fault){2500, SIM_CRASH, 3, 27000, 0});
+        sim_plan_add(&plan, (sim_fault){29000, SIM_RESIGN, 0, 0, 0});
+        const sim_report report = run(&plan);
+        assert_int_equal(report.faults[SIM_RESIGN], 1); /* the first member still led */
+        assert_in_range(report.preemptions, 0, 1);
+    }
+}
+
+static void a_worker_that_keeps_restarting_leads_in_each_life(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 16; seed++) {
+        sim_plan plan = with_idle(seed, 3, 120000);
+        add_crash_loop(&plan, 10000, 900);
+        const sim_report report = run(&plan);
+        assert_int_equal(report.preemptions, 12);
+        assert_int_equal(report.elected, 24);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +273,12 @@ int main(void)
         cmocka_unit_test(a_transfer_waits_for_a_slow_successor_but_not_for_a_frozen_one),
         cmocka_unit_test(a_release_waits_for_a_slow_preferred_candidate_but_not_for_a_frozen_one),
         cmocka_unit_test(newest_first_makes_a_rolling_deploy_one_handover),
+        cmocka_unit_test(an_idle_leader_hands_over_once_whatever_the_preferences),
+        cmocka_unit_test(leadership_stays_where_no_candidate_has_work),
+        cmocka_unit_test(members_that_find_work_together_keep_their_leader),
+        cmocka_unit_test(an_idle_leader_backs_off_from_a_worker_that_cannot_lead),
+        cmocka_unit_test(a_dead_worker_gets_no_handover),
+        cmocka_unit_test(a_worker_that_keeps_restarting_leads_in_each_life),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

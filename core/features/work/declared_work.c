@@ -263,13 +263,14 @@ static bool update_list(declared_work *work)
     return has_changed;
 }
 
-/* A leader that is no candidate any more is handing over. */
+/* A leader that is idle, or no candidate any more, is handing over. */
 static const declaration *first_lacking(const irx_election *e, const declared_work *work)
 {
     const bool stands_by = e->wanted && e->started && e->options.candidate &&
                            e->standing.is_eligible && !irx_id_equal(e->leader.session, e->session);
     const irx_member *row = stands_by ? irx__roster_find(e, e->leader.session) : NULL;
-    if (!row || !row->candidate) {
+    if (!row || !row->candidate ||
+        irx__preference_is_idle(irx__preference_of(row, e->roster.table->metas))) {
         return NULL;
     }
     const irx__work_list list = irx__work_list_of(row, e->roster.table->metas);

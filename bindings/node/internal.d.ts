@@ -50,6 +50,9 @@ export function setDetails(error: Error, details: object): void;
 export function ofElection(election: api.Election): ElectionInternals;
 export function ofGroup(group: api.Partitions<number | string>): GroupInternals;
 
+/** A listener for one of these is a use of the leadership. */
+export const LEADER_EVENTS: readonly string[];
+
 export interface ElectionInternals {
   readonly work: Work;
   readonly locks: {
@@ -57,6 +60,13 @@ export interface ElectionInternals {
     keep(keeps: boolean): void;
     /** Signals `draining` to the locks of an election that is not started, and waits up to `drainLimit`. */
     drain(): Promise<void>;
+  };
+  /** A member is idle until the application uses its leadership. */
+  readonly use: {
+    readonly isNoted: boolean;
+    note(): void;
+    /** What `fn` asks of the election is no use. It must run no code of the application. */
+    exempt<T>(fn: () => T): T;
   };
   readonly isStarted: boolean;
   jitterOffset(job: string, jitter: number): number;

@@ -6,6 +6,7 @@ const { ASK_OWNER } = require('./calls/ask.js');
 const { DETAILS } = require('./calls/call-data.js');
 const current = require('./supervision/current.js');
 const { IS_STARTED, JITTER_OFFSET } = require('./election/election.js');
+const { LEADER_EVENTS, USE } = require('./election/use.js');
 const { changedPackage } = require('./common/borrowed.js');
 const { FAILED_ATTEMPT, hasCode, isLoggedAttempt, logTextOf } = require('./common/error.js');
 const { reportOf } = require('./common/error-report.js');
@@ -52,6 +53,7 @@ const { closeAll, defaults } = native;
 const ofElection = (election) => ({
   work: /** @type {Work} */ (election[WORK]),
   locks: /** @type {Locks} */ (election[LOCKS]),
+  use: election[USE],
   isStarted: election[IS_STARTED],
   jitterOffset: (job, jitter) => election[JITTER_OFFSET](job, jitter),
   askOwner: (key, ...call) => election[ASK_OWNER]({ key }, ...call),
@@ -94,6 +96,7 @@ module.exports = {
   CronCalendar,
   JOB_NAME_RULE,
   JOB_OPTIONS,
+  LEADER_EVENTS,
   Period,
   RUN_NOW,
   ScheduleTable,

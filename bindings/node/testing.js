@@ -27,6 +27,9 @@ class TestHandle extends LosingHandle {
   /** The rival stands for another instance of the same program, so it lacks no work. */
   workDeclare() {}
 
+  /** The test decides who leads. The rival is not idle either, since it waits to lead. */
+  beginIdle() {}
+
   async #join() {
     this.rival.ref(); // this member does not hold the event loop yet
     await this.rival.start();

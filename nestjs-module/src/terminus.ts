@@ -85,7 +85,7 @@ export class LeaderHealthIndicator {
       };
     }
     const election = electionIn(this.module, 'LeaderHealthIndicator', name);
-    const { role, connected, leader } = election;
+    const { role, connected, leader } = election.toJSON(); // which leaves an idle member idle
     const { feeds, failures } = registryIn(this.module)!.feeds.health(election);
     return {
       facts: { role, connected, leader: leader?.label ?? null, ...(feeds.length > 0 && { feeds }) },

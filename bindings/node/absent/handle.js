@@ -307,6 +307,8 @@ class StandIn {
   jobConflict = () => null;
   workFailed() {}
   workDeclare() {}
+  beginIdle() {}
+  noteUse() {}
   workFailing() {}
 
   // The test assigns a group's partitions.

@@ -4,6 +4,7 @@
 
 const { configError } = require('../common/error.js');
 const { failure } = require('../supervision/interruption.js');
+const { USE } = require('./use.js');
 
 /** @import { Election } from '../index.js' */
 /** @typedef {(election: Election) => unknown} Step */
@@ -41,6 +42,7 @@ class Dependents {
     } catch (error) {
       throw failure(`${title} cannot open its election`, error, 'CONFIG');
     }
+    Reflect.get(election, USE).note();
     this.#open.set(name, election);
     // An election emits the error that ends its start.
     for (const step of this.#steps.values()) Promise.resolve(step(election)).catch(() => {});

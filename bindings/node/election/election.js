@@ -4,7 +4,6 @@
 // the core's order. Events may be stale by the time they run here; the getters never are.
 
 const { randomUUID } = require('node:crypto');
-const { EventEmitter } = require('node:events');
 const { inspect } = require('node:util');
 const native = require('../native/native.js');
 const { argumentError, checkNeed, checkWaiting } = require('../common/arguments.js');
@@ -33,6 +32,7 @@ const { releaseAtExit, begins, over } = require('./process.js');
 const { show } = require('../common/show.js');
 const { Life, OBSERVER, stopped } = require('./life.js');
 const { Standing } = require('./standing.js');
+const { NotingEmitter, USE, Use } = require('./use.js');
 const { Waiters } = require('./waiters.js');
 const { WORK, Work } = require('../supervision/work.js');
 const { PROBLEMS, knownProblems, readProblems } = require('../monitoring/problems.js');
@@ -40,7 +40,7 @@ const { PROBLEMS, knownProblems, readProblems } = require('../monitoring/problem
 const IS_STARTED = Symbol.for('interrex.isStarted');
 const JITTER_OFFSET = Symbol.for('interrex.jitterOffset');
 
-class Election extends EventEmitter {
+class Election extends NotingEmitter {
   #handle;
   #name;
   #mayLead;
@@ -48,6 +48,7 @@ class Election extends EventEmitter {
   #isLeader;
   #life;
   #standing;
+  #use;
   #leaderships;
   #waiters = new Waiters();
   #endings = new Waiters(); // for the next defeated event
@@ -76,6 +77,8 @@ class Election extends EventEmitter {
     const shaped = within?.shaped ?? shape(options);
     const { url, pairs, meta, stallLimitMs, name, mayLead, onError } = shaped;
     this.#handle = openHandle(Handle, options, url, pairs);
+    this.#use = this[USE] = new Use(this.#handle);
+    if (!within) this.#handle.beginIdle();
     this.#events = new Events(() => this.#handle.nextEvent(settledEvent));
     const source = (this[SOURCE] = within?.source ?? randomUUID());
     const publish = (value, as) => this.#conversation.publish(value, writerOf(source, as));
@@ -176,6 +179,7 @@ class Election extends EventEmitter {
   // ---- am I the leader? ------------------------------------------------------------------------
 
   isLeader(needMs = 0) {
+    this.#use.note();
     if (needMs !== 0) checkNeed(needMs);
     const leads = needMs === 0 ? this.#isLeader() : this.#handle.leads(needMs);
     if (!leads) noteAwareness();
@@ -183,6 +187,7 @@ class Election extends EventEmitter {
   }
 
   async whenLeader(options = {}) {
+    this.#use.note();
     checkWaiting(options, 'whenLeader');
     const { signal } = options;
     if (signal?.aborted) throw signal.reason;
@@ -194,22 +199,27 @@ class Election extends EventEmitter {
   }
 
   lead(fn, options = {}) {
+    this.#use.note();
     return lead(this, this[WORK], fn, options);
   }
 
   tryLead(fn) {
+    this.#use.note();
     return tryLead(this[WORK], fn);
   }
 
   fence(queue, options = {}) {
+    this.#use.note();
     return fencedView(queue, this, options, this.#handle.isForTests === true);
   }
 
   runOnce(job, tick, fn, options = {}) {
+    this.#use.note();
     return this.#jobs.run(job, tick, fn, options);
   }
 
   every(job, period, fn, options = {}) {
+    this.#use.note();
     if (!this.#periods) throw configError("a partition's election has no every(): use runOnce()");
     return this.#periods.add(job, period, fn, options);
   }
@@ -283,7 +293,8 @@ class Election extends EventEmitter {
   async transfer(id) {
     if (typeof id !== 'string')
       throw argumentError('transfer() takes the id of a member, a string of 32 hex digits');
-    if (this.isLeader() && !this.#conversation.knows(id)) await this.#conversation.refreshMembers();
+    if (this.#isLeader() && !this.#conversation.knows(id))
+      await this.#conversation.refreshMembers();
     this.#handle.transfer(id);
     this.#leaderships.givenUp('transferred');
     await this.#endings.wait();
@@ -302,6 +313,7 @@ class Election extends EventEmitter {
   // ---- what is known ---------------------------------------------------------------------------
 
   get role() {
+    this.#use.note();
     return this.#handle.status().role;
   }
 
@@ -315,12 +327,14 @@ class Election extends EventEmitter {
   }
 
   get token() {
+    this.#use.note();
     // Each fenced add asks, and the whole status is costly to build.
     const { current } = this.#leaderships;
     return current?.check() ? { ...current.token } : this.#handle.status().token;
   }
 
   get leader() {
+    this.#use.note();
     return this.#conversation.introduce(this.#handle.status().leader);
   }
 
@@ -341,6 +355,7 @@ class Election extends EventEmitter {
   }
 
   members() {
+    this.#use.note();
     return this.#conversation.members();
   }
 
@@ -371,8 +386,10 @@ class Election extends EventEmitter {
 
   /** What it is now, for logs: nothing of the URL, which may hold a password. */
   toJSON() {
-    const { connected, role, id, term, token, guarantee, leader } = this;
-    return { name: this.#name, connected, role, id, term, token, guarantee, leader };
+    return this.#use.exempt(() => {
+      const { connected, role, id, term, token, guarantee, leader } = this;
+      return { name: this.#name, connected, role, id, term, token, guarantee, leader };
+    });
   }
 
   [inspect.custom](...how) {
@@ -402,6 +419,7 @@ class Election extends EventEmitter {
   }
 
   handle(name, handler) {
+    this.#use.note();
     return this.#handlers.add(name, handler);
   }
 
@@ -410,6 +428,7 @@ class Election extends EventEmitter {
   }
 
   publish(value) {
+    this.#use.note();
     return this.#conversation.publish(value, writerOf(this[SOURCE]));
   }
 
@@ -461,7 +480,9 @@ class Election extends EventEmitter {
       case 'role':
         return this.emit('role', event.role, event.previous);
       case 'members': // a large list is costly to build
-        return this.listenerCount('members') > 0 && this.emit('members', this.members());
+        return (
+          this.listenerCount('members') > 0 && this.emit('members', this.#conversation.members())
+        );
       case 'login':
         return logIn(this.#handle, this.#credentials);
       case 'connected':
@@ -495,7 +516,7 @@ class Election extends EventEmitter {
   }
 
   #elected(token) {
-    const leadership = this.#leaderships.elected(token, this.isLeader());
+    const leadership = this.#leaderships.elected(token, this.#isLeader());
     if (!leadership.draining.aborted) this.#waiters.resolve(leadership);
     this.emit('elected', leadership);
   }

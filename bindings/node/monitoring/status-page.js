@@ -3,6 +3,7 @@
 
 const { setTimeout: sleep } = require('node:timers/promises');
 const { configError } = require('../common/error.js');
+const { USE } = require('../election/use.js');
 const native = require('../native/native.js');
 
 /** @import { IncomingMessage, ServerResponse } from 'node:http' */
@@ -45,6 +46,12 @@ function stateOf(election, others) {
   });
 }
 
+/** @param {any} election - or a group, which is never idle */
+function hasStopped(election) {
+  const isEmpty = () => election.members().length === 0;
+  return USE in election ? election[USE].exempt(isEmpty) : isEmpty();
+}
+
 /** @param {any} election @param {() => object[]} others @param {ServerResponse} response */
 async function tell(election, others, response) {
   response.write('retry: 100\n\n');
@@ -52,7 +59,7 @@ async function tell(election, others, response) {
     const line = `data: ${stateOf(election, others())}\n\n`;
     if (!response.writableNeedDrain) response.write(line); // else its reader is slow
     await sleep(TELL_EVERY_MS);
-    if (election.members().length === 0) break; // the election has stopped, and its server may be about to
+    if (hasStopped(election)) break; // its server may be about to
   }
   response.end();
 }

@@ -368,6 +368,8 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::Reply>("answer"),
                         InstanceMethod<&Handle::SetPriority>("setPriority"),
                         InstanceMethod<&Handle::SetEligible>("setEligible"),
+                        InstanceMethod<&Handle::BeginIdle>("beginIdle"),
+                        InstanceMethod<&Handle::NoteUse>("noteUse"),
                         InstanceMethod<&Handle::Divide>("divide"),
                         InstanceMethod<&Handle::Share>("share"),
                         InstanceMethod<&Handle::NoteOwned>("noteOwned"),

@@ -32,6 +32,18 @@ Napi::Value Handle::SetEligible(const Napi::CallbackInfo &info)
     return Ticket(info.Env(), code, ticket);
 }
 
+Napi::Value Handle::BeginIdle(const Napi::CallbackInfo &info)
+{
+    irx_election_begin_idle(election_);
+    return info.Env().Undefined();
+}
+
+Napi::Value Handle::NoteUse(const Napi::CallbackInfo &info)
+{
+    irx_election_note_use(election_);
+    return info.Env().Undefined();
+}
+
 // divide(names | null, count, weight)
 Napi::Value Handle::Divide(const Napi::CallbackInfo &info)
 {

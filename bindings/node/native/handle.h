@@ -156,6 +156,8 @@ class Handle : public Napi::ObjectWrap<Handle>
     void Reply(const Napi::CallbackInfo &info);
     Napi::Value SetPriority(const Napi::CallbackInfo &info);
     Napi::Value SetEligible(const Napi::CallbackInfo &info);
+    Napi::Value BeginIdle(const Napi::CallbackInfo &info);
+    Napi::Value NoteUse(const Napi::CallbackInfo &info);
     Napi::Value Divide(const Napi::CallbackInfo &info);
     Napi::Value Share(const Napi::CallbackInfo &info);
     void NoteOwned(const Napi::CallbackInfo &info);

@@ -274,6 +274,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
     def events(self, timeout: float | None = None) -> Events:
         option_values.check_timeout(timeout)
         self._life.refuse_fork()
+        self._handle.note_use()
         with self._wait.lock:
             queue = self._life.queues.open()
         return Events(self._wait, queue, timeout)
@@ -299,6 +300,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
         self._wait.request(self._conversation.send(to, value), timeout)
 
     def publish(self, value: Json, timeout: float | None = None) -> Version:
+        self._handle.note_use()
         return publish(self._wait, Author(self._life), value, timeout)
 
     def set_priority(self, priority: int, timeout: float | None = None) -> None:

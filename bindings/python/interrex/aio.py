@@ -230,6 +230,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
     def events(self, timeout: float | None = None) -> Events:
         check_timeout(timeout)
         self._life.refuse_fork()
+        self._handle.note_use()
         return Events(self._wait, self._life.queues.open(), timeout)
 
     async def resign(self) -> None:
@@ -254,6 +255,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
         await self._wait.request(self._conversation.send(to, value), timeout)
 
     async def publish(self, value: Json, timeout: float | None = None) -> Version:
+        self._handle.note_use()
         return await publish(self._wait, Author(self._life), value, timeout)
 
     async def set_priority(self, priority: int, timeout: float | None = None) -> None:
@@ -314,6 +316,8 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
 
 class PartitionElection(Election):
     """The election of one partition."""
+
+    _begins_idle = False
 
     async def start(self, *, wait: bool = True) -> None:
         raise refuse_own_life(self)

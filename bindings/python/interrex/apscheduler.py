@@ -134,6 +134,7 @@ def gate(
         )
     check_scheduler(made)
     election._life.handle.check_saving()
+    election._handle.note_use()
     _Gate(made, election, Policy(options))
     made._interrex_election, made._interrex_options = election, options
     return scheduler

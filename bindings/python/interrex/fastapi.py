@@ -102,6 +102,7 @@ def leader_only(election: Election) -> Callable[[], AsyncIterator[Leadership]]:
     request is leader work: a leadership that is given up lasts until it is answered.
     """
     _refuse_others("leader_only", election)
+    election._handle.note_use()
 
     async def dependency() -> AsyncIterator[Leadership]:
         work = Work(election._life)

@@ -142,6 +142,7 @@ class _Life(Life):
 class _Anywhere(BaseElection):
     """An election that needs no compiled part."""
 
+    _begins_idle = False  # the test decides who leads
     _takes_mocks: ClassVar[bool] = True
 
     def _handle_class(self) -> type[Handle]:

@@ -161,6 +161,7 @@ export class LeaderElectionExplorer implements OnModuleInit {
         this.registry.feeds.add(source, options as FeedMethod);
         continue;
       }
+      ofElection(election).use.note();
       if (decorator === 'LeaderInterval') refuseSecondTimer(method, where);
       if (event === 'tick') this.jobs.add(wrapper, options as CronMethod);
       const warning = decorator === 'LeaderOnly' && timerWarning(method, where);
@@ -191,7 +192,10 @@ export class LeaderElectionExplorer implements OnModuleInit {
       const where = `@${decorator} on ${String(wrapper.name)}.${key}`;
       if (event === 'assigned') this.registry.namedGroup(name!, where);
       else this.registry.named(name, where);
-      if (event === null) continue;
+      if (event === null) {
+        ofElection(this.registry.named(name, where)).use.note();
+        continue;
+      }
       const problem =
         `${where} is never called: ${String(wrapper.name)} is request-scoped or transient, so it has no single instance. ` +
         'Move the method to a provider of the default scope.';

@@ -15,6 +15,7 @@ import {
 } from '@nestjs/common';
 import { HttpAdapterHost, ModuleRef } from '@nestjs/core';
 import type { Election } from 'interrex';
+import { ofElection } from 'interrex/internal';
 import { FAIL_OVER_SECONDS } from '../common/constants.js';
 import { microservices } from '../common/microservices.js';
 import { electionIn } from '../supervision/leader-only.js';
@@ -44,7 +45,7 @@ export function LeaderGuard(name?: string): Type<CanActivate> {
 
     /** A guard without an election fails the boot, and not the first request. */
     onModuleInit(): void {
-      this.election();
+      ofElection(this.election()).use.note();
     }
 
     async canActivate(context: ExecutionContext): Promise<boolean> {

@@ -123,7 +123,7 @@ export class ElectionRegistry {
       );
     }
     const inherited = this.inheriting(options, NOT_FOR_GROUPS);
-    const partitions = this.makeGroup(inherited);
+    const partitions = this.makeGroup(this.shortLived.adapt(inherited));
     this.shortLived.opened(inherited);
     logGroup(partitions, name, this.logger);
     this.groups.set(name, { group: new Group(partitions, this.logger), asked });
@@ -254,10 +254,12 @@ export class ElectionRegistry {
   }
 
   private open(options: ElectionOptions<Json, string>, asked?: string): Election {
-    const election = this.make(options);
+    const election = this.make(this.shortLived.adapt(options));
     this.shortLived.opened(options, election);
     const name = asName(options.name);
-    logElection(election, name, this.logger, (it) => this.feeds.logFailure(election, it));
+    ofElection(election).use.exempt(() =>
+      logElection(election, name, this.logger, (it) => this.feeds.logFailure(election, it)),
+    );
     const handlers = new Handlers(election, this.logger);
     this.entries.set(name, { election, handlers, asked, hasErrorHook: Boolean(options.onError) });
     this.startIfLate(election);

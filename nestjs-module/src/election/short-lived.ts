@@ -1,6 +1,6 @@
 /**
- * Recognizes the tools that boot an application's root module for a short time, and keeps them from the servers' work. A worker
- * can be a command too, so such a process stays a candidate. The option `candidate` replaces all that is decided here.
+ * Recognizes the tools that boot an application's root module for a short time, and keeps them from the servers' work. The REPL
+ * is no candidate. A worker can be a command too, so that stays one. The option `candidate` replaces all that is decided here.
  */
 import { Logger } from '@nestjs/common';
 import type { ModulesContainer } from '@nestjs/core';
@@ -14,12 +14,13 @@ type Options = Pick<ElectionOptions<Json, string>, 'candidate' | 'hidden' | 'pri
 
 const BELOW_DEFAULT_PRIORITY = -1;
 const TEST = 'test';
+const REPL = 'REPL';
 
 /** None of these tools has an API that says it is running. If a name changes, its process is an ordinary candidate. */
 function toolOf(modules: ModulesContainer): string | undefined {
   const logger = new Logger().localInstance?.constructor?.name;
   if (logger === 'TestingLogger') return TEST;
-  if (logger === 'ReplLogger') return 'REPL';
+  if (logger === 'ReplLogger') return REPL;
   const isCommand = [...modules.values()].some(({ name }) => name === 'CommandRunnerModule');
   return isCommand ? 'nest-commander command' : undefined;
 }
@@ -27,6 +28,12 @@ function toolOf(modules: ModulesContainer): string | undefined {
 function isInMemory(options: Options): boolean {
   const url = 'redis' in options ? '' : (options.url ?? process.env.INTERREX_URL);
   return /^memory:/i.test(String(asText(url)));
+}
+
+/** Whether it would compete with other processes without having said so. */
+function mayTakeWork(options: Options): boolean {
+  const isDeclared = options.candidate !== undefined || booleanOf('hidden', options.hidden);
+  return !isDeclared && !isInMemory(options);
 }
 
 export class ShortLived {
@@ -38,10 +45,14 @@ export class ShortLived {
     this.tool = modules && toolOf(modules);
   }
 
+  /** The options with which an election or a group is opened. */
+  adapt<Given extends Options>(options: Given): Given {
+    return this.tool === REPL && mayTakeWork(options) ? { ...options, candidate: false } : options;
+  }
+
   /** @param election - absent for a group, which has no priorities */
   opened(options: Options, election?: Election): void {
-    const isDeclared = options.candidate !== undefined || booleanOf('hidden', options.hidden);
-    if (this.tool === undefined || isDeclared || isInMemory(options)) return;
+    if (this.tool === undefined || this.tool === REPL || !mayTakeWork(options)) return;
     this.names.push(`'${options.name}'`);
     // A test may rely on the order in which its members are elected.
     if (this.tool === TEST || options.priority !== undefined) return;

@@ -47,10 +47,12 @@ export class Handlers {
     private readonly logger: Logger,
   ) {
     this.failures = new Failures(logger);
-    election.on('elected', (leadership) => (this.leadership = leadership));
-    election.on('defeated', () => {
-      this.leadership = null;
-      this.failures.clearAll();
+    ofElection(election).use.exempt(() => {
+      election.on('elected', (leadership) => (this.leadership = leadership));
+      election.on('defeated', () => {
+        this.leadership = null;
+        this.failures.clearAll();
+      });
     });
   }
 
@@ -95,9 +97,11 @@ export class Handlers {
 
   private listen(event: HandledEvent, handlers: Handler[]): void {
     this.handlers.set(event, handlers);
-    this.election.on(event, (argument: unknown) => {
+    const tell = (argument: unknown) => {
       for (const handler of handlers) void this.call(handler, argument);
-    });
+    };
+    // The event bus listens too, so the explorer reports which handlers are the application's.
+    ofElection(this.election).use.exempt(() => this.election.on(event, tell));
   }
 
   private async call(handler: Handler, argument: unknown): Promise<void> {

@@ -99,20 +99,26 @@ describe('a short-lived application', () => {
     return { service, priority: call?.arguments[0] ?? 0, runs: () => runs };
   }
 
-  for (const [tool, launch] of [
-    ['command', command],
-    ['REPL', shell],
-  ] as const) {
-    it(`ranks below the servers as a ${tool}, and warns, but works alone`, async () => {
-      const alone = await start(launch);
-      assert.equal(alone.priority, -1);
-      assert.match(warnings.join(), new RegExp(`${tool} is a candidate in '${name}'`));
-      await alone.service.runNow('export');
-      await until('it runs the job', () => alone.runs() === 1);
-    });
+  it('ranks below the servers as a command, and warns, but works alone', async () => {
+    const alone = await start(command);
+    assert.equal(alone.priority, -1);
+    assert.match(warnings.join(), new RegExp(`command is a candidate in '${name}'`));
+    await alone.service.runNow('export');
+    await until('it runs the job', () => alone.runs() === 1);
+  });
 
-    it(`leaves the jobs to a worker as a ${tool} with candidate: false`, async () => {
-      const [first, second] = [await start(launch, 'false'), await start(worker)];
+  it('works as a REPL with candidate: true', async () => {
+    const alone = await start(shell, 'true');
+    await alone.service.runNow('export');
+    await until('it runs the job', () => alone.runs() === 1);
+  });
+
+  for (const [tool, launch, candidate] of [
+    ['command with candidate: false', command, 'false'],
+    ['REPL', shell, undefined],
+  ] as const) {
+    it(`leaves the jobs to a worker as a ${tool}`, async () => {
+      const [first, second] = [await start(launch, candidate), await start(worker)];
       await second.service.whenLeader();
       await first.service.runNow('export');
       await until('the worker runs the job', () => second.runs() === 1);

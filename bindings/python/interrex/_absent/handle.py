@@ -139,6 +139,11 @@ class StandIn(Calling):
     def work_declare(self, name: str, has_work: bool) -> None:
         """Do nothing: the rival has the same work."""
 
+    def note_use(self) -> None:
+        """Do nothing: the test decides who leads."""
+
+    begin_idle = note_use
+
     def transfer(self, session: str) -> None:
         with self._lock:
             self._need_to_lead()

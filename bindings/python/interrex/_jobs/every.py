@@ -92,6 +92,7 @@ class Periods:
     def add(self, plan: Plan) -> PeriodicJob:
         life, job = self._life, plan.once.job
         life.refuse_fork()
+        life.handle.note_use()
         if life.partition is not None:
             raise error_for("CONFIG", "a partition's election has no every(): use run_once()")
         life.handle.check_saving()

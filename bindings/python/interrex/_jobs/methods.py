@@ -77,6 +77,7 @@ class _Jobs:
     def _attempts(
         self, once: Once, fn: Callable[..., Any], unattended: Unattended | None
     ) -> Attempts:
+        self._life.handle.note_use()
         return Attempts(self._life, once, lambda: self._keep(once, fn), unattended)
 
     def _unattended(self, kept: Kept) -> Unattended:

@@ -46,6 +46,7 @@ class BaseElection(HostCalls):
 
     _default_stall_limit: ClassVar[float | None] = None
     _pulses_itself: ClassVar[bool] = False  # else every call is a sign of life
+    _begins_idle: ClassVar[bool] = True  # until the application uses its leadership
     _takes_mocks: ClassVar[bool] = False  # in place of queues
     _wait: Waiting
 
@@ -113,6 +114,8 @@ class BaseElection(HostCalls):
         except ConfigError as error:
             raise _options.retold(error, given) from None
         super().__init__(handle)
+        if self._begins_idle:
+            handle.begin_idle()
         self._where = _interrex.shown(place or _options.inherited_url())
         self._observes = given["candidate"] is False or given["hidden"] is True
         self._conversation = Conversation(name, handle, options.get("meta", "").encode())
@@ -142,6 +145,7 @@ class BaseElection(HostCalls):
     @property
     def role(self) -> Role:
         """The current role; never ``"leader"`` when `is_leader` is false."""
+        self._handle.note_use()
         return self._life.status().role
 
     @property
@@ -152,6 +156,7 @@ class BaseElection(HostCalls):
     @property
     def token(self) -> Token | None:
         """The fencing token of this member's leadership; None when there is none."""
+        self._handle.note_use()
         token = self._life.status().token
         return Token(*token) if token else None
 
@@ -163,6 +168,7 @@ class BaseElection(HostCalls):
     @property
     def leader(self) -> Leader | None:
         """The known leader, or None."""
+        self._handle.note_use()
         leader = self._life.status().leader
         return self._conversation.introduce(leader) if leader else None
 
@@ -195,6 +201,7 @@ class BaseElection(HostCalls):
 
         In a large election on Redis, the first call can block for a third of ``timeout``.
         """
+        self._handle.note_use()
         return self._conversation.members()
 
     def metrics(self) -> Metrics:
@@ -240,6 +247,7 @@ class BaseElection(HostCalls):
         otherwise : object, default None
             What a call returns if this member is not the leader; an exception is raised instead.
         """
+        self._handle.note_use()
         decorator: LeaderOnly[Any] = leader_only(self._wait, otherwise, self._guard, self.is_leader)
         return decorator
 
@@ -298,7 +306,8 @@ class BaseElection(HostCalls):
 
     def _may_be_newcomer(self, id: str) -> bool:
         """Whether this leader's member list lacks that id, as it does just after a join."""
-        return self.is_leader() and all(member.id != id for member in self.members())
+        members = self._conversation.members
+        return self._handle.leads() is not None and all(member.id != id for member in members())
 
     def transfer(self, id: str) -> Any:
         """Give leadership to another candidate; returns as `resign` does.
@@ -479,8 +488,9 @@ class BaseElection(HostCalls):
         raise NotImplementedError
 
     def _refuse_to_lead(self) -> None:
-        """Refuse what waits for a leadership that can't come."""
+        """Note that the application waits for a leadership, and refuse that if none can come."""
         self._life.refuse_fork()
+        self._handle.note_use()
         if self._observes:
             raise ConfigError(
                 f"{self.name}: this member only observes (candidate=False or hidden=True), so it "

@@ -74,6 +74,7 @@ class Dependents(Generic[E]):
             election = self._make(**options)
         except ConfigError as error:
             raise ConfigError(f"{title} cannot open its election: {error}", "CONFIG") from None
+        election._handle.note_use()
         self._open[election] = work
         self.set_eligible(self._is_eligible)
         return election

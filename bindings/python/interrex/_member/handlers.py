@@ -91,6 +91,7 @@ class Handlers:
             if self.by_name.setdefault(name, handler) is not handler:
                 raise InterrexError(f'the call "{name}" already has a handler', "STATE")
             self._handle.set_handled(name, True)
+            self._handle.note_use()
         except BaseException as error:
             remove()
             if isinstance(error, ConfigError):

@@ -79,6 +79,8 @@ bool irx__py_is_handle(PyObject *object);
     _(call_max, irx__py_call_max, METH_NOARGS)                                                     \
     _(set_priority, irx__py_set_priority, METH_VARARGS)                                            \
     _(set_eligible, irx__py_set_eligible, METH_O)                                                  \
+    _(begin_idle, irx__py_begin_idle, METH_NOARGS)                                                 \
+    _(note_use, irx__py_note_use, METH_NOARGS)                                                     \
     _(divide, irx__py_divide, METH_VARARGS)                                                        \
     _(share, irx__py_share, METH_NOARGS)                                                           \
     _(note_working, irx__py_note_working, METH_VARARGS)                                            \

@@ -30,6 +30,20 @@ PyObject *irx__py_set_eligible(PyObject *object, PyObject *flag)
     return irx__py_ticket_or(code, ticket, code == IRX_ESTATE ? text : NULL);
 }
 
+PyObject *irx__py_begin_idle(PyObject *object, PyObject *unused)
+{
+    (void)unused;
+    irx_election_begin_idle(((irx__py_handle *)object)->election);
+    return Py_NewRef(Py_None);
+}
+
+PyObject *irx__py_note_use(PyObject *object, PyObject *unused)
+{
+    (void)unused;
+    irx_election_note_use(((irx__py_handle *)object)->election);
+    return Py_NewRef(Py_None);
+}
+
 /* The texts of a tuple of str, which keeps them alive; null with an exception. */
 static const char **texts_of(PyObject *names, Py_ssize_t count)
 {

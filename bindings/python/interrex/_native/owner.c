@@ -105,6 +105,7 @@ static PyObject *owner_is_leader(PyObject *object, PyObject *const *args, Py_ssi
     bool leads = false;
     IRX_ALONE_BEGIN(handle);
     if (handle->election) {
+        irx_election_note_use(handle->election);
         leads = need_ms == 0 ? irx_election_is_leader(handle->election)
                              : irx_election_leads(handle->election, need_ms, NULL);
     }

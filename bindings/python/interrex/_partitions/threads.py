@@ -32,6 +32,8 @@ _AGAIN_S = 0.002  # another thread was taking an election's events
 class PartitionElection(Election):
     """The election of one partition."""
 
+    _begins_idle = False
+
     def start(self, *, wait: bool = True) -> None:
         raise refuse_own_life(self)
 

@@ -44,5 +44,6 @@ class QueueFencing(BaseElection):
         """
         from interrex._queue.view import fenced_view  # asyncio is loaded by those who use it
 
+        self._handle.note_use()
         view: Producer = fenced_view(queue, self, chunk, slot, is_for_tests=self._takes_mocks)
         return view

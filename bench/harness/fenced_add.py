@@ -26,7 +26,7 @@ def run(quick: bool, results: Results) -> None:
         # A wait for the disk would hide the fence's cost.
         with redis() as server, postgres("--no-fsync") as database:
             with psycopg.connect(database.url, autocommit=True) as connection:
-                connection.execute(sql.postgres.encode())
+                connection.execute(f"SET search_path = public; {sql.postgres}".encode())
             for store, url in {"Redis": server.url, "PostgreSQL": database.url}.items():
                 samples = in_turns([*program, url], ("add", ADDS_PER_TURN), turns, turns // 2)
                 results.round(section="fenced-add", language=language, store=store, **samples)

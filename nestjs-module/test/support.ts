@@ -88,10 +88,12 @@ export interface PostgresServer {
 }
 
 /** A private server, by what the tests of the addon have. */
-export function startPostgres(options: { secure?: boolean } = {}): Promise<PostgresServer> {
+export function startPostgres(
+  options: { secure?: boolean; stock?: boolean } = {},
+): Promise<PostgresServer> {
   const load = createRequire(__filename);
   const support = load('../../tests/node/support/postgres.js') as {
-    startPostgres(options: { secure?: boolean }): Promise<PostgresServer>;
+    startPostgres(options: { secure?: boolean; stock?: boolean }): Promise<PostgresServer>;
   };
   return support.startPostgres(options);
 }

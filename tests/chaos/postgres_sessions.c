@@ -207,7 +207,7 @@ void settings_of_others_do_not_reach_us(void **state)
         "default_transaction_isolation = 'serializable'",
         "default_transaction_read_only = on",
         "synchronous_commit = off",
-        "search_path = '$user', public",
+        "search_path = '$user', app",
         "DateStyle = 'German'",
         "IntervalStyle = 'sql_standard'",
         "TimeZone = 'Asia/Kathmandu'",

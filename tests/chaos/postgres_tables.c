@@ -106,8 +106,8 @@ void rights_that_are_withdrawn(void **state)
 void a_schema_that_is_closed(void **state)
 {
     (void)state;
-    refuse("REVOKE USAGE ON SCHEMA public FROM public", "GRANT USAGE ON SCHEMA public TO public",
-           IRX_EAUTH, "run GRANT USAGE ON SCHEMA public TO worker");
+    refuse("REVOKE USAGE ON SCHEMA app FROM public", "GRANT USAGE ON SCHEMA app TO public",
+           IRX_EAUTH, "run GRANT USAGE ON SCHEMA app TO worker");
 }
 
 void a_column_that_is_gone(void **state)
@@ -136,7 +136,7 @@ void a_table_that_is_not_to_be_created(void **state)
     static const char *const given[] = {
         "create_table", "false", "heartbeat_ms", "100", "timeout_ms", "500", NULL};
     (void)state;
-    said(server, "", "DROP TABLE interrex_ledger; GRANT CREATE ON SCHEMA public TO worker");
+    said(server, "", "DROP TABLE interrex_ledger; GRANT CREATE ON SCHEMA app TO worker");
     unsigned first = add_by(postgres_server_port(server), given);
     troop_await_error(members, first, IRX_EFOREIGN);
     assert_non_null(strstr(members->members[first].error.text, "table creation is turned off"));

@@ -31,7 +31,7 @@ void give_table(postgres_server *to)
     assert_int_not_equal(postgres_server_say(to, "%s", text)[0], '-');
     said(to, "",
          "GRANT SELECT, INSERT, UPDATE ON interrex_ledger TO worker;"
-         "GRANT USAGE ON SCHEMA public TO public; REVOKE CREATE ON SCHEMA public FROM worker");
+         "GRANT USAGE ON SCHEMA app TO public; REVOKE CREATE ON SCHEMA app FROM worker");
 }
 
 void said(postgres_server *by, const char *expected, const char *sql)

@@ -30,7 +30,7 @@ def server() -> Iterator[PostgresServer]:
     made = PostgresServer("--secure", "--no-fsync")
     made.say(f"""CREATE ROLE anon; CREATE ROLE authenticated; CREATE ROLE service_role;
         CREATE ROLE "app@server" LOGIN PASSWORD '{PASSWORD}';
-        GRANT CREATE ON SCHEMA public TO "app@server";
+        GRANT CREATE ON SCHEMA app TO "app@server";
         ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO anon, authenticated, service_role;
         ALTER DEFAULT PRIVILEGES GRANT ALL ON FUNCTIONS TO anon, authenticated, service_role""")
     yield made
@@ -127,8 +127,8 @@ def test_a_members_table_is_closed_to_rest_roles(server: PostgresServer) -> None
 
 def test_migrations_are_closed_to_rest_roles(server: PostgresServer) -> None:
     view = (ROOT / "nestjs-module/sql/leader_lease.sql").read_text()
-    server.say(interrex.schema("public") + fence.sql.postgres)
-    server.say(view.replace("{schema}", "public").replace("{schema_literal}", "'public'"))
+    server.say(interrex.schema("app") + fence.sql.postgres)
+    server.say(view.replace("{schema}", "app").replace("{schema_literal}", "'app'"))
     for table in ("interrex_ledger", "interrex_fences", "leader_lease"):
         assert server.say(OPEN.format(table)) == "f"
     assert (
@@ -145,13 +145,13 @@ def test_doctor_flags_an_open_installation_and_its_remedy_closes_it(server: Post
     server.say(installation)  # a rerun changes nothing
     found = exposures(server)
     assert [(one["state"], one["mend"]) for one in found] == [
-        ("problem", "REVOKE ALL ON TABLE public.interrex_ledger FROM PUBLIC, anon"),
+        ("problem", "REVOKE ALL ON TABLE app.interrex_ledger FROM PUBLIC, anon"),
         (
             "warning",
-            "REVOKE ALL ON FUNCTION public.interrex_fence(text, text)"
+            "REVOKE ALL ON FUNCTION app.interrex_fence(text, text)"
             " FROM PUBLIC, anon, authenticated",
         ),
-        ("warning", "REVOKE ALL ON TABLE public.interrex_fences FROM PUBLIC, anon"),
+        ("warning", "REVOKE ALL ON TABLE app.interrex_fences FROM PUBLIC, anon"),
     ]
     server.say(";".join(one["mend"] for one in found))
     assert exposures(server) == []

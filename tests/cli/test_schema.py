@@ -24,7 +24,7 @@ def test_without_flags_the_environment_does_not_count():
 @pytest.mark.parametrize(
     ("query", "namespace", "table"),
     [
-        ("", "production", "public.production_ledger"),
+        ("", "production", "app.production_ledger"),
         ("?schema=interrex", "interrex", "interrex.interrex_ledger"),
         ("?schema=Ops", "eu-1", '"Ops"."eu-1_ledger"'),
     ],

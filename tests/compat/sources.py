@@ -27,7 +27,7 @@ class Sources:
         service = Service(self.redis, tree, label)
         if migrates:
             self.postgres.server.say(service.call("schema"))
-        service.call("feed", self.redis.server.port, self.postgres.url)
+        service.call("feed", self.redis.server.port, self.postgres.server.url)
         return service
 
     def add(self):

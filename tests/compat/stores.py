@@ -153,15 +153,17 @@ class RedisMajority(Store):
 
 class Postgres(Store):
     def open(self):
-        self.url = self.own(PostgresServer("--no-fsync")).url
+        self.url = self.own(PostgresServer("--no-fsync", "--stock")).url + "?schema=public"
 
     def dump(self):
         """The schema too: an upgrade finds the release's tables and functions in place."""
-        sql = run(private_postgres.program("pg_dump"), "--column-inserts", "--no-owner", self.url)
+        program = private_postgres.program("pg_dump")
+        sql = run(program, "--column-inserts", "--no-owner", self.server.url)
         return [line for line in sql.splitlines() if not re.match(r"$|--|\\|SET ", line)]
 
     def load(self, data):
         self.server.say("\n".join(["SET check_function_bodies = false;", *data]))
+        self.url = self.server.url  # an existing installation needs no `schema`
 
 
 class Etcd(Store):

@@ -76,7 +76,8 @@ def jobs_in_postgres(server):
 def install_fence(server):
     (block,) = (it for it in blocks_of(PRODUCER_GUIDE) if it.language == "sh")
     arguments = re.fullmatch(r'npx interrex (.*) \| psql "\$DATABASE_URL"\n', block.text)[1]
-    server.say(subprocess.check_output([ROOT / "build/interrex", *arguments.split()], text=True))
+    sql = subprocess.check_output([ROOT / "build/interrex", *arguments.split()], text=True)
+    server.say(f"SET search_path = public; {sql}")
 
 
 def build(files, folder, checks_types):

@@ -31,14 +31,14 @@ static void refuse_wal_functions(postgres_server *server)
     }
 }
 
-/* As on Supabase: whatever is created in `public` is open to the roles of the REST API. */
+/* As on Supabase: whatever is created in the schema is open to the roles of the REST API. */
 static void add_api_roles(postgres_server *server)
 {
     const char *reply = postgres_server_say(
         server,
         "CREATE ROLE anon; CREATE ROLE authenticated;"
-        " ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO anon, authenticated;"
-        " ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON FUNCTIONS TO anon, authenticated");
+        " ALTER DEFAULT PRIVILEGES IN SCHEMA app GRANT ALL ON TABLES TO anon, authenticated;"
+        " ALTER DEFAULT PRIVILEGES IN SCHEMA app GRANT ALL ON FUNCTIONS TO anon, authenticated");
     assert_string_equal(reply, "");
 }
 

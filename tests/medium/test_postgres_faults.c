@@ -124,13 +124,12 @@ static void what_is_told_to_run_helps(void **state)
         const char *lack;
         const char *url;
     } cases[] = {
-        {"REVOKE USAGE ON SCHEMA public FROM public", ""},
-        {"REVOKE USAGE ON SCHEMA public FROM public", "?schema=public"},
+        {"REVOKE USAGE ON SCHEMA app FROM public", ""},
+        {"REVOKE USAGE ON SCHEMA app FROM public", "?schema=app"},
         {"REVOKE INSERT ON interrex_ledger FROM worker", ""},
-        {"REVOKE USAGE ON SCHEMA public FROM public; REVOKE ALL ON interrex_ledger FROM worker",
-         ""},
+        {"REVOKE USAGE ON SCHEMA app FROM public; REVOKE ALL ON interrex_ledger FROM worker", ""},
         {"DROP TABLE interrex_ledger", ""},
-        {"DROP TABLE interrex_ledger; REVOKE USAGE ON SCHEMA public FROM public", ""},
+        {"DROP TABLE interrex_ledger; REVOKE USAGE ON SCHEMA app FROM public", ""},
         {"CREATE SCHEMA \"The Jobs\"", "?schema=The%20Jobs"},
         {"DROP SCHEMA IF EXISTS \"The Jobs\" CASCADE", "?schema=The%20Jobs"},
     };
@@ -155,7 +154,7 @@ static void what_is_told_to_run_helps(void **state)
         }
         assert_int_not_equal(steps, 0);
         peer_close(p);
-        must_say("REVOKE ALL ON SCHEMA public FROM worker; REVOKE CREATE ON DATABASE postgres FROM "
+        must_say("REVOKE ALL ON SCHEMA app FROM worker; REVOKE CREATE ON DATABASE postgres FROM "
                  "worker");
         give_table(NULL);
     }
@@ -166,7 +165,7 @@ static void who_makes_the_table_just_now_is_waited_for(void **state)
 {
     (void)state;
     must_say("DROP TABLE interrex_ledger");
-    must_say("GRANT CREATE ON SCHEMA public TO worker");
+    must_say("GRANT CREATE ON SCHEMA app TO worker");
     postgres_session *other = postgres_session_open(postgres_server_port(server), NULL);
     postgres_session_say(other, "BEGIN");
     postgres_session_say(other, "SELECT pg_advisory_xact_lock(1769109624, 1)");

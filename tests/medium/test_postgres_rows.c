@@ -158,7 +158,7 @@ static void a_name_without_letters_takes_no_other_with_it(void **state)
                                                     " LOCALE 'C' TEMPLATE template0"),
                         "");
     char url[128];
-    snprintf(url, sizeof url, "postgres://postgres@127.0.0.1:%d/latin",
+    snprintf(url, sizeof url, "postgres://postgres@127.0.0.1:%d/latin?schema=public",
              postgres_server_port(server));
     peer *p = peer_open(&irx__medium_postgres, loop, url, "interrex");
     peer_seat *seats[MANY];

@@ -114,8 +114,8 @@ static void few_rights_suffice(void **state)
         IRX_OP_READ, IRX_OP_STRIKE, IRX_OP_CLAIM_IF_GONE, IRX_OP_RELEASE, IRX_OP_LEAVE};
     (void)state;
     must_say(HERE.session, "CREATE ROLE app LOGIN;"
-                           "REVOKE ALL ON SCHEMA public FROM public;"
-                           "GRANT USAGE ON SCHEMA public TO app;"
+                           "REVOKE ALL ON SCHEMA app FROM public;"
+                           "GRANT USAGE ON SCHEMA app TO app;"
                            "GRANT SELECT, INSERT, UPDATE ON interrex_ledger TO app");
     postgres_session *app = open_session("app");
     assert_string_equal(postgres_ledger_greet(app, &HERE.texts).missing, "");

@@ -197,7 +197,7 @@ static void a_table_is_made_where_sessions_begin_read_only(void **state)
 {
     (void)state;
     must_say("DROP TABLE interrex_ledger");
-    must_say("GRANT CREATE ON SCHEMA public TO worker");
+    must_say("GRANT CREATE ON SCHEMA app TO worker");
     must_say("ALTER ROLE worker SET default_transaction_read_only = on");
     must_say("ALTER ROLE worker SET default_transaction_isolation = 'serializable'");
     peer *p = new_worker("");

@@ -14,7 +14,7 @@ const tools = require('./tools.js');
 const MANUAL = readFileSync(`${__dirname}/../../docs/stores/postgres.md`, 'utf8');
 
 describe('migration tools', () => {
-  const place = withServer({ fsync: false });
+  const place = withServer({ fsync: false, stock: true });
   let databases = 0;
 
   async function application(t, tool, schema, setting = '') {
@@ -69,7 +69,7 @@ describe('migration tools', () => {
         await assertIntact();
       } else {
         await migrate();
-        assert.ok(await findsTableDropped(url));
+        assert.ok(await findsTableDropped(`${url}?schema=public`));
         await assert.rejects(drain(source, position), /cannot be read/);
       }
     });

@@ -47,7 +47,7 @@ start_postgres() {
     printf '%s\n' 'fsync = off' "unix_socket_directories = ''" >>postgres/postgresql.conf
     port=$(free_port)
     pg_ctl start --wait -D postgres -l postgres.log -o "-h 127.0.0.1 -p $port"
-    urls+=("postgres://interrex@127.0.0.1:$port/postgres")
+    urls+=("postgres://interrex@127.0.0.1:$port/postgres?schema=interrex")
 }
 
 start_redis() {

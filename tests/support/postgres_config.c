@@ -24,7 +24,8 @@ void postgres_config_write(const char *directory, const postgres_options *option
     fprintf(file,
             "listen_addresses = '127.0.0.1'\nunix_socket_directories = '%s'\ncluster_name = '%s'\n"
             "max_connections = %d\nfsync = %s\nshared_buffers = '4MB'\nhuge_pages = off\n"
-            "dynamic_shared_memory_type = mmap\nlog_line_prefix = '%%m [%%p] '\n",
+            "dynamic_shared_memory_type = mmap\nlog_line_prefix = '%%m [%%p] '\n"
+            "search_path = 'app, public'\n",
             directory, strrchr(directory, '/') + 1, connections, options->no_fsync ? "off" : "on");
     if (options->secure) {
         fprintf(file, "ssl = on\nssl_cert_file = '%s/server.crt'\nssl_key_file = '%s/server.key'\n",

@@ -144,6 +144,7 @@ postgres_server *postgres_server_start(const postgres_options *options)
     }
     postgres_config_write(server->directory, options);
     start_somewhere(server);
+    postgres_server_say(server, "CREATE SCHEMA app; GRANT USAGE ON SCHEMA app TO public");
     if (server->secure) {
         postgres_server_say(server, "ALTER ROLE postgres PASSWORD 'secret'");
     }

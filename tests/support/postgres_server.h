@@ -16,7 +16,8 @@ typedef struct postgres_options {
 
 /* Starts one and waits until it answers; null is the default. It ends, and its directory with it,
  * when the test program ends. Any failure ends the test program, with the server's log: there is
- * nothing to test then. Its superuser is called postgres, as is its database. */
+ * nothing to test then. Its superuser is called postgres, as is its database. Tables are
+ * created in the schema app, so that a URL needs no `schema`. */
 postgres_server *postgres_server_start(const postgres_options *options);
 
 /* A standby that streams from `primary`, ready to answer. With `synchronous` commits wait for it,

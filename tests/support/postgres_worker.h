@@ -26,8 +26,8 @@ static inline int give_table(void **state)
     irx_schema(NULL, NULL, text, sizeof text);
     postgres_server_say(server, "SET client_min_messages = warning; SET lock_timeout = '5s';"
                                 "DROP TABLE IF EXISTS interrex_ledger CASCADE;"
-                                "GRANT USAGE ON SCHEMA public TO public;"
-                                "REVOKE CREATE ON SCHEMA public FROM worker;"
+                                "GRANT USAGE ON SCHEMA app TO public;"
+                                "REVOKE CREATE ON SCHEMA app FROM worker;"
                                 "ALTER ROLE worker RESET ALL; ALTER DATABASE postgres RESET ALL");
     assert_int_not_equal(postgres_server_say(server, "%s", text)[0], '-');
     postgres_server_say(server, "GRANT SELECT, INSERT, UPDATE ON interrex_ledger TO worker");

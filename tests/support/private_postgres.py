@@ -7,6 +7,10 @@ Then it obeys a word a line on its standard input, and answers each with the lin
 a new cluster on the same port). When its input ends, as it does when the test was killed, so do the
 server and its directory. Root steps down to the user nobody, and keeps the right to read and search
 everywhere: / itself may be closed to others.
+
+Interrex creates no table in public unless the URL says so, and psql refuses such a URL. So the
+database postgres has a schema `app`, which leads the search path. With --stock it has none, and
+neither has a database that a test creates.
 """
 
 import argparse
@@ -87,6 +91,8 @@ class Server:
             raise SystemExit(self._complaint("it does not start"))
         if self.secure:
             self._say("ALTER ROLE postgres PASSWORD 'secret'")
+        if not options.stock and not options.replica_of:
+            self._say("CREATE SCHEMA app; GRANT USAGE ON SCHEMA app TO public")
         if options.pgbouncer:
             self._start_pooler()
 
@@ -141,6 +147,8 @@ class Server:
             "dynamic_shared_memory_type = mmap",
             "log_line_prefix = '%m [%p] '",
         ]
+        if not options.stock:
+            settings.append("search_path = 'app, public'")
         if self.secure:
             if self._start_program(*CERTIFICATE).wait() != 0:
                 raise SystemExit(self._complaint("openssl makes no certificate"))
@@ -273,6 +281,7 @@ def main() -> None:
     parser.add_argument("--max-connections", type=int, default=50)
     parser.add_argument("--no-fsync", action="store_true")
     parser.add_argument("--secure", action="store_true", help="TCP by TLS and a password only")
+    parser.add_argument("--stock", action="store_true", help="no schema but public")
     parser.add_argument("--setting", action="append", default=[], help="name = 'value'")
     parser.add_argument("--replica-of", metavar="URL", help="be a streaming replica of that server")
     parser.add_argument("--pgbouncer", action="store_true", help="pool transactions at poolerUrl")

@@ -55,7 +55,7 @@ describe('fenced views', () => {
     });
 
   it("a partition's queue on PostgreSQL takes jobs only from its owner", async () => {
-    const server = await startPostgres({ fsync: false });
+    const server = await startPostgres({ fsync: false, stock: true });
     bullmq.setDefaultBackendFactory(bullmq.createPostgresBackend);
     try {
       await server.say(sql.postgres);

@@ -16,7 +16,7 @@ const DROP_COLUMNS = `${AS_IN_0_6}; ALTER TABLE @ DROP feed_number, DROP feed_ba
 const DROP_STATE = 'DROP TABLE @_feed_state, @_feeds';
 
 describe('a migration', () => {
-  const place = withServer({ fsync: false });
+  const place = withServer({ fsync: false, stock: true });
 
   /** Events 1 and 2 are delivered, and 3 is waiting. */
   async function used(t, table) {
@@ -129,9 +129,9 @@ describe('a migration', () => {
     await server.say(`${schema()} DROP FUNCTION interrex_ledger()`);
     assert.equal(await findsTableDropped(server.url), false);
     await server.say('DROP TABLE interrex_ledger CASCADE');
-    assert.equal(await findsTableDropped(server.url), true);
+    assert.equal(await findsTableDropped(`${server.url}?schema=public`), true);
     await server.say('DROP TABLE interrex_ledger; DROP FUNCTION interrex_ledger()');
-    assert.equal(await findsTableDropped(server.url), false);
+    assert.equal(await findsTableDropped(`${server.url}?schema=public`), false);
   });
 
   it('is not required of a member whose database forbids it', async (t) => {

@@ -167,7 +167,7 @@ for (const [kind, start] of Object.entries(databases)) {
 describe('the recipe of the page', () => {
   const recipe = (start) => start + page.split(`\n${start}`)[1].split('```')[0];
   const count = () => postgres.server.say('SELECT count FROM recipe.stock');
-  const OPTIONS = '-c search_path=recipe,public';
+  const OPTIONS = '-c search_path=recipe,app';
   const SUCCESSOR = `SELECT interrex_fence('stock', '${token(Number.MAX_SAFE_INTEGER)}')`;
   const restock = () =>
     postgres.server.say(`${sql.postgres};

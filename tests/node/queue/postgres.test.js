@@ -30,7 +30,7 @@ async function connect(url) {
 before(async () => {
   server = await startPostgres({ fsync: false });
   admin = await connect(server.url);
-  await admin.query(sql.postgres);
+  await admin.query(`SET search_path = public; ${sql.postgres}`);
 });
 after(async () => {
   await admin.end();

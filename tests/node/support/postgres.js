@@ -59,11 +59,13 @@ class PostgresServer {
 /**
  * `url` and `socketUrl` lead to it. With `secure` TCP takes TLS and a password only: the URL has both.
  * `settings` are lines of postgresql.conf. With `pgbouncer`, `poolerUrl` leads through one in transaction mode.
+ * Tables are created in the schema `app`, or with `stock` in `public`, as in a new database.
  */
 async function startPostgres({
   maxConnections = 50,
   fsync = true,
   secure,
+  stock,
   settings = [],
   replicaOf,
   pgbouncer,
@@ -71,6 +73,7 @@ async function startPostgres({
   const args = ['--max-connections', `${maxConnections}`];
   if (!fsync) args.push('--no-fsync');
   if (secure) args.push('--secure');
+  if (stock) args.push('--stock');
   if (replicaOf) args.push('--replica-of', replicaOf.url);
   if (pgbouncer) args.push('--pgbouncer');
   for (const setting of settings) args.push('--setting', setting);

@@ -31,7 +31,7 @@ def running():
 
 @pytest.fixture
 def server(running):
-    running.say(f"DROP SCHEMA public CASCADE; CREATE SCHEMA public; {outbox_schema('outbox')}")
+    running.say(f"DROP SCHEMA app CASCADE; CREATE SCHEMA app; {outbox_schema('outbox')}")
     return running
 
 
@@ -90,7 +90,7 @@ async def test_it_neither_depends_on_the_pools_settings_nor_changes_them(server,
 
 
 async def test_it_stops_at_deleted_rows_of_a_table_with_any_name(server, pool):
-    table = 'public."It\'s ""é"".$$ %s {feeds} \\1"'
+    table = 'app."It\'s ""é"".$$ %s {feeds} \\1"'
     server.say(outbox_schema(table))
     source = postgres_outbox(pool, table=table)
     [start] = await take(source, None, 1)

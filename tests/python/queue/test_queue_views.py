@@ -72,7 +72,7 @@ async def leader(name):
 
 @pytest.fixture
 def on_postgres(shared_postgres):
-    execute(shared_postgres.url, fence.sql.postgres)
+    execute(shared_postgres.url, f"SET search_path = public; {fence.sql.postgres}")
     return {"backend": "postgres", "connection": shared_postgres.url}
 
 

@@ -227,6 +227,26 @@ def test_the_server_is_verified_as_prisma_would(
         lead(by_tcp(server, "sslaccept=strict&sslcert=absent.pem"))
 
 
+def test_ssl_true_verifies_the_server(server: PostgresServer, tmp_path: pathlib.Path) -> None:
+    def refusals(query: str, system: str, host: str = "localhost") -> list[str]:
+        url = f"postgres://postgres:secret@{host}:{server.port}/postgres?{query}"
+        found = findings(url, SSL_CERT_FILE=system, HOME=str(tmp_path))
+        return [one["found"] for one in found if one["state"] == "problem"]
+
+    subprocess.run([ROOT / "tests/support/certificates", tmp_path], check=True)
+    right, wrong = f"{server.directory}/server.crt", str(tmp_path / "ca.pem")
+    assert refusals("ssl=true", system=right) == []
+    for [refusal] in (
+        refusals("ssl=true", system=wrong),
+        refusals("ssl=1", system=str(tmp_path / "absent.pem")),
+        refusals("ssl=true", system=right, host="127.0.0.1"),
+    ):
+        assert "add sslrootcert=FILE" in refusal
+        assert "write sslmode=require" in refusal
+    assert refusals(f"ssl=true&sslrootcert={right}", system=wrong) == []
+    assert refusals("ssl=true&sslmode=require", system=wrong) == []
+
+
 # ---- poolers
 
 

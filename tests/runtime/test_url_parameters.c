@@ -90,8 +90,10 @@ static void postgres_parameters_in_the_words_of_libpq(void **state)
         {"?sslmode=no-verify", "?sslmode=require"},
         {"?sslmode=verify-full&ssl=true", "?sslmode=verify-full"},
         {"?ssl=true&sslmode=verify-full", "?sslmode=verify-full"},
-        {"?ssl=true", "?sslmode=require"},
-        {"?ssl=1&options=x", "?options=x&sslmode=require"},
+        {"?ssl=true", "?sslmode=verify-full"},
+        {"?ssl=true&sslmode=require", "?sslmode=require"},
+        {"?ssl=no-verify", "?sslmode=require"},
+        {"?ssl=1&options=x", "?options=x&sslmode=verify-full"},
         {"?ssl=0", "?sslmode=disable"},
         {"?ssl=verify-ca", "?sslmode=verify-ca"}, /* SQLAlchemy's, with asyncpg */
         {"?sslaccept=strict&sslmode=require", "?sslmode=verify-full"},

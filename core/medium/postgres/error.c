@@ -147,6 +147,12 @@ static bool is_about_a_setting(const char *sqlstate)
            strcmp(sqlstate, "42601") == 0;
 }
 
+static bool is_about_trust(const char *message)
+{
+    return strstr(message, "certificate verify failed") ||
+           strstr(message, "root certificate file") || strstr(message, "does not match host name");
+}
+
 int irx__pg_explain_attempt(const char *message, bool needs_password, const char *shown_url,
                             irx_error *error)
 {
@@ -179,6 +185,15 @@ int irx__pg_explain_attempt(const char *message, bool needs_password, const char
     }
     if (strncmp(message, "invalid ", 8) == 0) {
         return irx__error_set(error, IRX_ECONFIG, "url %.120s: %s", shown_url, said);
+    }
+    if (is_about_trust(message)) {
+        irx__error_set(error, IRX_EUNREACHABLE,
+                       "%.100s: cannot verify the server: add sslrootcert=FILE with its CA and use "
+                       "a host name that its certificate lists, or write sslmode=require to "
+                       "encrypt without verifying (libpq: %s)",
+                       shown_url, said);
+        error->option = "url";
+        return error->code;
     }
     if (strstr(message, "session is ") || strstr(message, "server is ")) {
         return irx__error_set(error, IRX_EUNAVAILABLE,

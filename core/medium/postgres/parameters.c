@@ -222,12 +222,12 @@ const irx__url_parameter irx__pg_url_parameters[] = {
 /* ---- all of them ----------------------------------------------------------------------------- */
 
 /* The `sslmode` that is meant: its own word goes before `ssl`, and Prisma's `strict` before
- * either. */
+ * either. node-postgres verifies the certificate and the host name for `ssl=true`. */
 static irx__span mode_of(const reading *said)
 {
     static const char *const words[][2] = {
-        {"true", "require"},  {"1", "require"}, {"no-verify", "require"},
-        {"false", "disable"}, {"0", "disable"},
+        {"true", "verify-full"}, {"1", "verify-full"}, {"no-verify", "require"},
+        {"false", "disable"},    {"0", "disable"},
     };
     irx__span mode = said->sslmode.text ? said->sslmode : said->ssl;
     for (size_t i = 0; mode.text && i < sizeof words / sizeof words[0]; i++) {

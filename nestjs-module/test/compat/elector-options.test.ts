@@ -1,6 +1,5 @@
 /** What the options of nest-leader-election come to, and how the settings of a DataSource become a URL of libpq. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import {
   LeaderElectorCore,
   LeaderElectorModule,
@@ -165,8 +164,19 @@ describe('the settings of a DataSource', () => {
   // A connection that checks less than the DataSource's does would be the weakest of the application.
   it('keep their word about TLS', () => {
     assert.match(url({ ssl: true }), /sslmode=verify-full/);
-    if (existsSync('/etc/ssl/certs/ca-certificates.crt')) {
-      assert.match(url({ ssl: {} }), /sslrootcert=%2Fetc%2Fssl%2Fcerts%2Fca-certificates\.crt/);
+    // The core chooses the authorities, which include those of Node.js.
+    assert.equal(url({ ssl: {}, host: 'h' }), 'postgres://h/?sslmode=verify-full');
+    for (const [query, expected] of [
+      ['sslmode=prefer', 'sslmode=verify-full'],
+      ['sslmode=require', 'sslmode=verify-full'],
+      ['sslmode=verify-ca', 'sslmode=verify-full'],
+      ['sslmode=disable', 'sslmode=disable'],
+      ['sslmode=require&uselibpqcompat=true', 'sslmode=require'],
+      ['sslrootcert=ca', 'sslrootcert=ca&sslmode=verify-full'],
+      ['ssl=no-verify', 'sslmode=require'],
+    ]) {
+      const given = { url: `postgres://h/d?${query}`, ssl: { rejectUnauthorized: false } };
+      assert.equal(url(given), `postgres://h/d?${expected}`);
     }
     assert.match(url({ url: 'postgres://h/d?ssl=true' }), /sslmode=verify-full/);
     assert.equal(url({ ssl: false, host: 'h' }), 'postgres://h/?sslmode=disable');
@@ -175,6 +185,16 @@ describe('the settings of a DataSource', () => {
     const way = /write it to one, and give .* url: 'postgres:.*sslrootcert=/;
     assert.throws(() => url({ ssl: { ca: Buffer.from('PEM') } }), refused(way));
     assert.throws(() => url({ ssl: { cert: 'PEM', rejectUnauthorized: false } }), refused(way));
+  });
+
+  it('read PGSSLMODE as pg does', () => {
+    process.env['PGSSLMODE'] = 'require';
+    try {
+      assert.equal(url({ host: 'h' }), 'postgres://h/?sslmode=verify-full');
+      assert.equal(url({ host: 'h', ssl: false }), 'postgres://h/?sslmode=disable');
+    } finally {
+      delete process.env['PGSSLMODE'];
+    }
   });
 
   it('that can not be used are refused, and no secret is shown', () => {

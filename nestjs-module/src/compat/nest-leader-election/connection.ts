@@ -3,7 +3,6 @@
  * verify a certificate, so does libpq. It reads options only. It must never write a certificate to disk, show a
  * credential, or leave out a setting that decides whom we trust: what libpq can't take is an error that says what to do.
  */
-import { existsSync } from 'node:fs';
 import type { DataSourceOptions } from 'typeorm';
 import { asNumber } from '../../common/settings.js';
 import { configError } from './config.js';
@@ -39,13 +38,6 @@ const FIELDS = [
   'options',
 ];
 
-/** Where systems keep the authorities that Node trusts by a list of its own. */
-const AUTHORITIES = [
-  '/etc/ssl/certs/ca-certificates.crt',
-  '/etc/pki/tls/certs/ca-bundle.crt',
-  '/etc/ssl/cert.pem',
-];
-
 const AS_A_FILE =
   'libpq reads it from a file: write it to one, and give the options of the leader elector a URL of its own, ' +
   "url: 'postgres://user:password@host/database?sslmode=verify-full&sslrootcert=/path/to/ca.crt' " +
@@ -72,7 +64,9 @@ export function connectionOf(options: DataSourceOptions): Connection {
   if (typeof text === 'string' && text !== '') readUrl(text, fields, parameters);
   if (fields.application_name) parameters.set('application_name', fields.application_name);
   if (fields.options) parameters.set('options', fields.options);
-  if (!parameters.has('sslmode')) secure(fields.ssl, parameters);
+  const mode = modeOfUrl(parameters) ?? modeOfOption(fields.ssl) ?? modeOfEnvironment();
+  if (mode !== undefined) parameters.set('sslmode', mode);
+  parameters.delete('uselibpqcompat');
   return { password: fields.password, url: (password) => compose(fields, password, parameters) };
 }
 
@@ -93,35 +87,50 @@ function readUrl(text: string, fields: Fields, parameters: Map<string, string>):
   fields.password = part(url.password) ?? fields.password;
   fields.database = part(url.pathname.slice(1)) ?? fields.database;
   for (const [key, value] of url.searchParams) {
-    // Words that pg has, or passes over, and libpq has not; the schema is an option of the elector.
-    if (key === 'ssl') fields.ssl = value === 'true' || value === '1';
-    else if (key === 'sslmode' && value === 'no-verify') parameters.set(key, 'require');
-    else if (key !== 'uselibpqcompat' && key !== 'schema') parameters.set(key, value);
+    // The schema is an option of the elector.
+    if (key === 'ssl') fields.ssl = sslOfText(value);
+    else if (key !== 'schema') parameters.set(key, value);
   }
 }
 
-function secure(ssl: unknown, parameters: Map<string, string>): void {
-  if (ssl === undefined || ssl === null) return;
-  if (ssl === false) {
-    parameters.set('sslmode', 'disable');
-    return;
-  }
+function sslOfText(text: string): boolean | object {
+  if (text === 'no-verify') return { rejectUnauthorized: false };
+  return !['', '0', 'false'].includes(text);
+}
+
+/** libpq's mode for one of pg's, which verifies the certificate and the host name unless it is told not to. */
+function verified(mode: string | undefined): string | undefined {
+  if (!mode) return undefined;
+  if (mode === 'no-verify') return 'require';
+  return mode === 'disable' ? mode : 'verify-full';
+}
+
+/** In pg, a mode or a file in the URL replaces the option `ssl`. */
+function modeOfUrl(parameters: Map<string, string>): string | undefined {
+  const mode = parameters.get('sslmode');
+  if (mode) return parameters.get('uselibpqcompat') === 'true' ? mode : verified(mode);
+  const hasFile = ['sslrootcert', 'sslcert', 'sslkey'].some((key) => parameters.get(key));
+  return hasFile ? 'verify-full' : undefined;
+}
+
+function modeOfOption(ssl: unknown): string | undefined {
+  if (ssl === undefined || ssl === null) return undefined;
+  if (ssl === false) return 'disable';
   const options = (typeof ssl === 'object' ? ssl : {}) as Record<string, unknown>;
   for (const key of ['cert', 'key', 'pfx', 'secureContext']) {
     if (options[key] != null)
       throw configError(`ssl.${key} of the DataSource is not a path: ${AS_A_FILE}`);
   }
-  if (options['rejectUnauthorized'] === false) {
-    parameters.set('sslmode', 'require');
-    return;
-  }
+  if (options['rejectUnauthorized'] === false) return 'require';
   if (options['ca'] != null)
     throw configError(`ssl.ca of the DataSource is not a path: ${AS_A_FILE}`);
-  parameters.set('sslmode', 'verify-full');
-  const authorities = [process.env['SSL_CERT_FILE'] ?? '', ...AUTHORITIES].find(existsSync);
-  if (process.env['PGSSLROOTCERT'] === undefined && authorities !== undefined) {
-    parameters.set('sslrootcert', authorities);
-  }
+  return 'verify-full';
+}
+
+/** pg ignores `allow` there. */
+function modeOfEnvironment(): string | undefined {
+  const mode = process.env['PGSSLMODE'];
+  return mode === 'allow' ? undefined : verified(mode);
 }
 
 function compose(

@@ -1,6 +1,7 @@
 /* The verbs that print what the library would have a server run: schema, fence. */
 #include "cli/backends.h"
 #include "cli/cli.h"
+#include "medium/postgres/statement.h"
 #include "medium/postgres/target.h"
 #include "runtime/options.h"
 
@@ -31,16 +32,11 @@ int cli_schema(cli_arguments *arguments)
     }
     const char *schema = irx__pg_target_of(&url)->schema,
                *space = arguments->options->settings.namespace_name;
-    const size_t room = irx_schema(schema, space, NULL, 0) + 1;
-    if (room == 1) {
+    char *text = irx__pg_schema_text(schema, space, arguments->given[CLI_URL]);
+    if (!text) {
         cli_say("PostgreSQL cannot have this table: a namespace has up to 56 bytes, and neither it "
                 "nor the schema may contain the quote $interrex$");
         return CLI_USAGE;
-    }
-    char *text = malloc(room);
-    if (!text || irx_schema(schema, space, text, room) == 0) {
-        free(text);
-        return CLI_INTERNAL;
     }
     fputs(text, stdout);
     free(text);

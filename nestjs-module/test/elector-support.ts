@@ -5,9 +5,10 @@ import {
   LeaderElectorCore,
   LeaderLease,
 } from '@interrex/nestjs/compat/nest-leader-election';
+import { schema } from 'interrex';
 import { DataSource, type DataSourceOptions } from 'typeorm';
 import { type Child, talk } from './processes.js';
-import { type PostgresServer, RecordingLogger, until } from './support.js';
+import { type PostgresServer, RecordingLogger, startPostgres, until } from './support.js';
 
 let lock = 0;
 /** A lock that no other test uses. */
@@ -29,6 +30,13 @@ export function recorded(): RecordingLogger {
   const logger = new RecordingLogger();
   Logger.overrideLogger(logger);
   return logger;
+}
+
+/** The server of an existing installation, whose table is in `public`. */
+export async function startInstalled(options: { secure?: boolean } = {}): Promise<PostgresServer> {
+  const server = await startPostgres({ ...options, stock: true });
+  await server.say(schema({ schema: 'public' }));
+  return server;
 }
 
 export async function dataSourceOn(

@@ -285,18 +285,22 @@ def test_what_a_migration_tool_can_drop_or_has_dropped(doctor, postgres):
     url = f"{postgres.url.rpartition('/')[0]}/migrated"
 
     def finding():
-        status, found = doctor("--url", url)
+        status, found = doctor("--url", f"{url}?schema=public")
         assert status == 0
         return found["migrations"]
 
-    assert "add schema=interrex" in finding()["found"]
+    status, found = doctor("--url", url)
+    assert (status, states(found)) == (1, {"table": "problem"})
+    assert "add schema=interrex" in found["table"]["mend"]
     assert "migrations" not in doctor("--url", f"{url}?schema=interrex")[1]
     with psycopg.connect(url, autocommit=True) as database:
-        database.execute(f"{schema()} DROP TABLE interrex_ledger")
+        database.execute(f"{schema('public')} DROP TABLE interrex_ledger")
         assert "was dropped" in finding()["found"]
-        database.execute(schema() + outbox_schema("outbox"))
+        database.execute(schema("public") + outbox_schema("outbox"))
         database.execute(finding()["mend"].partition("run: ")[2])
-        assert "keep this table where it is" in finding()["found"]
+        assert "exclude this table, or move it" in finding()["found"]
+        assert doctor("--url", url)[0] == 0
+        assert "schema=public" in doctor("--url", f"{url}?schema=interrex")[1]["table"]["mend"]
         database.execute("DROP TRIGGER interrex_needs_this_column ON outbox")
         assert "outboxSchema()" in finding()["mend"]
 

@@ -201,7 +201,7 @@ export type ElectionOptions<Meta = Json, Text = never> = CommonOptions<Meta, Tex
 
 /** The location of the table in {@link schema}: the URL's `?schema=` and the option `namespace`. */
 export interface SchemaOptions {
-  /** Default: the first schema of the search path. */
+  /** Default: the first schema of the search path. The SQL warns if that is `public`, where migration tools drop tables. */
   schema?: string | undefined;
   /** Default `interrex`, which names the table `interrex_ledger`. */
   namespace?: string | undefined;

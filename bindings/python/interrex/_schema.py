@@ -18,7 +18,8 @@ def schema(schema: str | None = None, namespace: str = "interrex") -> str:
     Parameters
     ----------
     schema : str, optional
-        As the URL's ``?schema=``; the first schema of the search path by default.
+        As the URL's ``?schema=``; the first schema of the search path by default. The SQL
+        warns if that is ``public``, where migration tools drop tables.
     namespace : str, default "interrex"
         As the option; the table is called ``interrex_ledger`` by default.
 

@@ -4,6 +4,7 @@
 #include "cli/visits.h"
 #include "interrex_embedded.h"
 #include "medium/postgres/internal.h"
+#include "medium/postgres/placement.h"
 #include "medium/postgres/target.h"
 #include "medium/registry.h"
 
@@ -66,9 +67,13 @@ static void tell_durability(doctor *d, const irx__pg_greeting *greeting)
 }
 
 /* Where there is no table the first member makes it, unless it may not. */
-static void tell_missing_table(doctor *d, const irx__pg_greeting *greeting, const look *s)
+static void tell_missing_table(doctor *d, const irx__pg_target *target,
+                               const irx__pg_greeting *greeting, const look *s)
 {
-    if (!d->settings->create_table) {
+    const irx__pg_objection *objection = irx__pg_check_placement(target, greeting);
+    if (objection) {
+        doctor_tell(d, "table", DOCTOR_PROBLEM, objection->remedy, "%s", objection->problem);
+    } else if (!d->settings->create_table) {
         doctor_tell(d, "table", DOCTOR_PROBLEM,
                     "have the schema's owner run the SQL that the schema function prints",
                     "the table does not exist, and create_table is off");
@@ -150,12 +155,10 @@ static void tell_schema(doctor *d, const irx__pg_greeting *greeting, const look 
                     "restore it from a backup, and exclude it from your migration tool "
                     "(docs/stores/postgres.md)",
                     "the table was dropped, with the pauses and the history of jobs");
-    } else if (strcmp(s->cells[6], "public") == 0) {
+    } else if (strcmp(s->cells[6], "public") == 0 && greeting->ledger_oid != 0) {
         doctor_tell(d, "migrations", DOCTOR_OK, NULL,
-                    "Drizzle, Alembic and Prisma drop unknown tables in the schema public: %s",
-                    greeting->ledger_oid
-                        ? "keep this table where it is, and exclude it (docs/stores/postgres.md)"
-                        : "for a new installation, add schema=interrex to the URL");
+                    "Drizzle, Alembic and Prisma drop unknown tables in the schema public: "
+                    "exclude this table, or move it (docs/stores/postgres.md)");
     }
 }
 
@@ -183,7 +186,7 @@ static void ask_more(doctor *d, irx_medium *medium, const irx__pg_greeting *gree
     if (cli_session_open(&s.session, d, medium) && ask(d, &s) >= 0) {
         tell_server(d, &s);
         if (missing) {
-            tell_missing_table(d, greeting, &s);
+            tell_missing_table(d, target, greeting, &s);
         } else if (target->keeps_sessions && !d->refusals[IRX_CHANNEL_PRESENCE].code) {
             check_sessions(d, medium, &s);
         }

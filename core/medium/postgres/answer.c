@@ -216,7 +216,9 @@ int irx__pg_read_greeting(const irx__pg_rows *rows, irx__pg_greeting *greeting, 
     copy_text(part[GREETING_MISSING], greeting->missing, sizeof greeting->missing);
     greeting->was_dropped = strcmp(greeting->missing, "table") == 0;
     greeting->lacks_marker = strcmp(greeting->missing, "marker") == 0;
-    if (greeting->was_dropped || greeting->lacks_marker) {
+    greeting->is_in_public = greeting->was_dropped || strcmp(greeting->missing, "in public") == 0;
+    greeting->is_beside_public = strcmp(greeting->missing, "beside public") == 0;
+    if (ledger == 0 || greeting->lacks_marker) {
         greeting->missing[0] = '\0';
     }
     copy_text(part[GREETING_REMEDY], greeting->remedy, sizeof greeting->remedy);

@@ -4,6 +4,7 @@
  * right a claim will need, and for presence those behind a pooler. */
 #include "base/error.h"
 #include "medium/postgres/internal.h"
+#include "medium/postgres/placement.h"
 #include "medium/postgres/target.h"
 #include "os/clock.h"
 
@@ -80,6 +81,21 @@ static int refuse_server(irx_medium *medium, irx_channel channel, irx_error *err
             shown);
     }
     return 0;
+}
+
+/* A process that has used the table creates it again, because it remembers the ticks. */
+static int refuse_placement(const irx_medium *medium, const irx__pg_greeting *greeting,
+                            irx_error *error)
+{
+    const irx_url *url = medium->server.config.url;
+    const irx__pg_objection *objection = irx__pg_check_placement(irx__pg_target_of(url), greeting);
+    if (!objection || medium->ledger_oid != 0) {
+        return 0;
+    }
+    irx__error_set(error, IRX_EFOREIGN, "%.120s: %s: %s", url->shown, objection->problem,
+                   objection->remedy);
+    error->option = "url";
+    return error->code;
 }
 
 static int refuse(const irx_medium *medium, const irx__pg_greeting *greeting, irx_error *error)
@@ -186,7 +202,8 @@ static void judge(irx_medium *medium, irx_channel channel, bool made)
     const irx__pg_greeting *greeting = &medium->greetings[channel];
     irx_error error;
 
-    if (refuse_server(medium, channel, &error) != 0) {
+    if (refuse_server(medium, channel, &error) != 0 ||
+        refuse_placement(medium, greeting, &error) != 0) {
         irx__pg_fail(connection, &error);
     } else if ((greeting->ledger_oid == 0 || greeting->lacks_marker) &&
                medium->server.config.create_table && !made) {

@@ -33,6 +33,10 @@ static int take_schema(const irx_url *url, const irx__url_parameter *parameter, 
                        void *into, irx_error *error)
 {
     irx__pg_target *target = ((reading *)into)->target;
+    if (target->is_schema_chosen) { /* it goes before default_schema, in either order */
+        return 0;
+    }
+    target->is_schema_chosen = strcmp(parameter->name, "schema") == 0;
     return irx__url_decode(url, parameter->name, value, target->schema, sizeof target->schema,
                            error);
 }
@@ -123,6 +127,7 @@ static int take_sslaccept(const irx_url *url, const irx__url_parameter *paramete
 
 const irx__url_parameter irx__pg_url_parameters[] = {
     IRX__URL_PLAIN("schema", take_schema),
+    IRX__URL_PLAIN("default_schema", take_schema),
     IRX__URL_PLAIN("pooler", take_pooler),
     IRX__URL_PLAIN("unix_sock", take_socket),
     IRX__URL_PLAIN("sslmode", take_sslmode),

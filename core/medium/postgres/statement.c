@@ -54,6 +54,8 @@ typedef struct names {
     const char *schema;
     char table[IDENTIFIER_MAX + 1];
     bool without_wal;
+    bool is_from_url;
+    bool is_placement_checked; /* by the member, which may restore a table that it has used */
 } names;
 
 static int check_names(names *named, const char *schema, const char *namespace_name,
@@ -132,6 +134,10 @@ static void put_source(irx__pg_text *text, const char *source, const names *name
             irx__pg_text_put_literal(text, named->schema);
         } else if (begins_with(open, "{table_literal}")) {
             irx__pg_text_put_literal(text, named->table);
+        } else if (begins_with(open, "{placement}")) {
+            put_source(text, named->is_placement_checked ? "" : irx__sql_placement, named);
+        } else if (begins_with(open, "{severity}")) {
+            put_source(text, named->is_from_url ? "EXCEPTION" : "WARNING", named);
         } else if (begins_with(open, "{identity}")) {
             const char *identity =
                 named->without_wal ? irx__sql_identity_absent : irx__sql_identity;
@@ -161,8 +167,10 @@ static const char *schema_source(const names *named)
 static char *make_creation(const char *source, const names *named)
 {
     irx__pg_text text = {0};
-    put_source(&text, irx__sql_patience, named);
-    put_source(&text, source, named);
+    names checked = *named;
+    checked.is_placement_checked = true;
+    put_source(&text, irx__sql_patience, &checked);
+    put_source(&text, source, &checked);
     return irx__pg_text_end(&text);
 }
 
@@ -206,14 +214,20 @@ void irx__pg_texts_free(irx__pg_texts *texts)
     *texts = (irx__pg_texts){0};
 }
 
-size_t irx_schema(const char *schema, const char *namespace_name, char *text, size_t room)
+char *irx__pg_schema_text(const char *schema, const char *namespace_name, bool is_from_url)
 {
     names named;
-    if (check_names(&named, schema ? schema : "", namespace_name ? namespace_name : "interrex",
-                    NULL) != 0) {
-        return 0;
+    if (check_names(&named, schema, namespace_name, NULL) != 0) {
+        return NULL;
     }
-    char *made = make(schema_source(&named), &named);
+    named.is_from_url = is_from_url;
+    return make(schema_source(&named), &named);
+}
+
+size_t irx_schema(const char *schema, const char *namespace_name, char *text, size_t room)
+{
+    char *made = irx__pg_schema_text(schema ? schema : "",
+                                     namespace_name ? namespace_name : "interrex", false);
     if (!made) {
         return 0;
     }

@@ -37,6 +37,10 @@ int irx__pg_texts_make(irx__pg_texts *texts, const char *schema, const char *nam
                        irx_error *error);
 void irx__pg_texts_free(irx__pg_texts *texts);
 
+/* The SQL of irx_schema, to be freed; null if a name is invalid or memory is out. With
+ * `is_from_url` it refuses to create the table in public unless `schema` names that. */
+char *irx__pg_schema_text(const char *schema, const char *namespace_name, bool is_from_url);
+
 /* Names of channels: of an election, and of a process. */
 enum { IRX_PG_CHANNEL_MAX = 64 };
 void irx__pg_election_channel(uint32_t ledger_oid, const char *name, char channel[]);

@@ -5,10 +5,11 @@
 #include "base/url_query.h"
 
 typedef struct irx__pg_target {
-    char schema[64];      /* what `schema=` says, or empty */
-    bool keeps_sessions;  /* pooler=session */
-    bool any_certificate; /* sslaccept=accept_invalid_certs */
-    char uri[4096];       /* what libpq is to read, credentials included; never to be shown */
+    char schema[64];       /* what `schema=` or else `default_schema=` says, or empty */
+    bool is_schema_chosen; /* by `schema=` */
+    bool keeps_sessions;   /* pooler=session */
+    bool any_certificate;  /* sslaccept=accept_invalid_certs */
+    char uri[4096];        /* what libpq is to read, credentials included; never to be shown */
 } irx__pg_target;
 
 static inline const irx__pg_target *irx__pg_target_of(const irx_url *url)

@@ -5,8 +5,15 @@ import { Injectable } from '@nestjs/common';
 import { Interval, ScheduleModule } from '@nestjs/schedule';
 import { LeaderElectionModule } from '@interrex/nestjs/compat/fxdigital';
 import { LeaderElectorService, LeaderLease } from '@interrex/nestjs/compat/nest-leader-election';
-import { dataSourceOn, later, leaderOf, recorded, tidy } from '../elector-support.js';
-import { boot, closeAll, RecordingLogger, startPostgres, uniqueName } from '../support.js';
+import {
+  dataSourceOn,
+  later,
+  leaderOf,
+  recorded,
+  startInstalled,
+  tidy,
+} from '../elector-support.js';
+import { boot, closeAll, RecordingLogger, uniqueName } from '../support.js';
 
 const { startRedis } = createRequire(__filename)('../../../tests/node/support/redis.js') as {
   startRedis(): Promise<{ port: number; stop(): Promise<void> }>;
@@ -27,7 +34,7 @@ describe('an application written for the original package', () => {
       }
     }
     recorded();
-    const server = await startPostgres();
+    const server = await startInstalled();
     later(() => server.stop());
     const repository = (await dataSourceOn(server)).getRepository(LeaderLease);
     const elector = new Elector(repository, { leaseDuration: 20_000, renewalInterval: 20_000 / 3 });

@@ -9,6 +9,7 @@ import {
   freshLock,
   leaderOf,
   recorded,
+  startInstalled,
   tidy,
 } from '../elector-support.js';
 import { until, type PostgresServer, startPostgres } from '../support.js';
@@ -19,7 +20,7 @@ const NEVER = 600_000;
 describe('electors on PostgreSQL', () => {
   let server: PostgresServer;
   before(async () => {
-    server = await startPostgres();
+    server = await startInstalled();
   });
   after(() => server.stop());
   beforeEach(recorded);
@@ -153,7 +154,7 @@ describe('electors on a server of their own', () => {
   let server: PostgresServer;
   beforeEach(async () => {
     recorded();
-    server = await startPostgres();
+    server = await startPostgres({ stock: true });
   });
   afterEach(async () => {
     await tidy();
@@ -163,7 +164,12 @@ describe('electors on a server of their own', () => {
   // A restart must end neither a process nor the answer's truth, and the election must go on after it.
   it('survive its restart: nobody leads meanwhile, one leads afterwards', async () => {
     const dataSource = await dataSourceOn(server);
-    const config = { lockId: freshLock(), leaseDuration: 1500, renewalInterval: 300 };
+    const config = {
+      lockId: freshLock(),
+      schema: 'interrex',
+      leaseDuration: 1500,
+      renewalInterval: 300,
+    };
     const here = await elector(dataSource, config);
     const there = elsewhere(server, config);
     await until('it takes part', () => here.election!.members().length === 2);
@@ -201,12 +207,31 @@ describe('electors on a server of their own', () => {
     await leaderOf(one);
   });
 
+  it('create their table in public only if the option schema says so', async () => {
+    const logger = recorded();
+    const dataSource = await dataSourceOn(server);
+    const unnamed = await elector(dataSource, { lockId: freshLock() });
+    assert.match(logger.lines.join('\n'), /error lock .*schema=interrex.*set the option schema/);
+    assert.equal(await server.say(`SELECT to_regclass('interrex_ledger')`), '');
+    await leaderOf(await elector(dataSource, { lockId: freshLock(), schema: 'public' }));
+    await leaderOf(unnamed);
+  });
+
+  it('find their table in public, whatever the search path is', async () => {
+    const direct = await dataSourceOn(server);
+    const lockId = freshLock();
+    await leaderOf(await elector(direct, { lockId, schema: 'public' }));
+    await server.say('CREATE SCHEMA other; ALTER DATABASE postgres SET search_path = other');
+    const second = await elector(direct, { lockId, leaseDuration: 20_000 });
+    await until('they meet', () => second.election!.members().length === 2);
+  });
+
   // What the log says to run must help as it stands, and speak of what there is in this module.
   it('say which right is missing, and begin when it is given', async () => {
     const logger = recorded();
     await server.say('CREATE ROLE app LOGIN; REVOKE CREATE ON SCHEMA public FROM public;');
     const dataSource = await dataSourceOn(server, { url: server.url.replace('postgres@', 'app@') });
-    const one = await elector(dataSource, { lockId: freshLock() });
+    const one = await elector(dataSource, { lockId: freshLock(), schema: 'public' });
     const said = logger.lines.join('\n');
     assert.match(said, /error lock .* a migration that extends LeaderElectionMigrationBase/);
     assert.doesNotMatch(said, /schema\(|createTable\b/);
@@ -238,7 +263,10 @@ describe('electors on a server of their own', () => {
       ...options,
       password,
     } as Partial<DataSourceOptions>);
-    const one = new LeaderElectorCore(asking.getRepository(LeaderLease), { lockId: freshLock() });
+    const one = new LeaderElectorCore(asking.getRepository(LeaderLease), {
+      lockId: freshLock(),
+      schema: 'public',
+    });
     await one.stop();
     await one.start();
     assert.equal(one.amILeader(), false);

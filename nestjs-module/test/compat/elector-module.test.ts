@@ -11,20 +11,21 @@ import {
 } from '@interrex/nestjs/compat/nest-leader-election';
 import { InterrexError } from 'interrex';
 import { DataSource, type Repository } from 'typeorm';
-import { dataSourceOn, elector, freshLock, later, leaderOf, tidy } from '../elector-support.js';
 import {
-  boot,
-  closeAll,
-  RecordingLogger,
-  until,
-  type PostgresServer,
-  startPostgres,
-} from '../support.js';
+  dataSourceOn,
+  elector,
+  freshLock,
+  later,
+  leaderOf,
+  startInstalled,
+  tidy,
+} from '../elector-support.js';
+import { boot, closeAll, RecordingLogger, until, type PostgresServer } from '../support.js';
 
 describe('LeaderElectorModule', () => {
   let server: PostgresServer;
   before(async () => {
-    server = await startPostgres();
+    server = await startInstalled();
   });
   after(() => server.stop());
   afterEach(async () => {
@@ -34,6 +35,15 @@ describe('LeaderElectorModule', () => {
 
   const database = () =>
     TypeOrmModule.forRoot({ type: 'postgres', url: server.url, autoLoadEntities: true });
+
+  it('creates no table in public by default', async () => {
+    await server.say('CREATE DATABASE bare');
+    const url = server.url.replace(/postgres$/, 'bare');
+    const logger = new RecordingLogger();
+    const bare = TypeOrmModule.forRoot({ type: 'postgres', url, autoLoadEntities: true });
+    await boot({ imports: [bare, LeaderElectorModule.forRoot()] }, logger);
+    assert.match(logger.lines.join('\n'), /there is no table yet.*set the option schema/);
+  });
 
   // A provider anywhere in the application asks for the service, and monitoring for the repository.
   it('provides the service and the repository to every module', async () => {

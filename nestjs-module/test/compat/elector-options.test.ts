@@ -6,9 +6,8 @@ import {
 } from '@interrex/nestjs/compat/nest-leader-election';
 import { Election, InterrexError } from 'interrex';
 import type { DataSource, DataSourceOptions } from 'typeorm';
-import { dataSourceOn, later, leaderOf, tidy } from '../elector-support.js';
+import { dataSourceOn, later, leaderOf, startInstalled, tidy } from '../elector-support.js';
 import { recorded } from '../elector-support.js';
-import { startPostgres } from '../support.js';
 
 type Options = Record<string, unknown>;
 // What the package does not export is taken from its build.
@@ -209,7 +208,7 @@ describe('the settings of a DataSource', () => {
 
   it('with a password that is asked for, and with TLS, lead to the server', async () => {
     recorded();
-    const server = await startPostgres({ secure: true });
+    const server = await startInstalled({ secure: true });
     try {
       const options = { url: server.url, ssl: { rejectUnauthorized: false } };
       const place = {

@@ -14,16 +14,17 @@ import {
   later,
   leaderOf,
   recorded,
+  startInstalled,
   tidy,
 } from '../elector-support.js';
-import { tick, until, type PostgresServer, startPostgres } from '../support.js';
+import { tick, until, type PostgresServer } from '../support.js';
 
 let schemas = 0;
 
 describe('leader_lease', () => {
   let server: PostgresServer;
   before(async () => {
-    server = await startPostgres();
+    server = await startInstalled();
   });
   after(() => server.stop());
   beforeEach(recorded);

@@ -3,12 +3,18 @@
 import pathlib
 import re
 
+import pytest
 from conftest import PostgresServer, eventually
 
 from interrex import Election
 
 ROOT = pathlib.Path(__file__).parents[3]
 PAGES = [ROOT / "docs/stores/postgres.md", ROOT / "core/INTERNALS.md"]
+
+
+@pytest.fixture(autouse=True)
+def _schema_of_the_page(own_postgres: PostgresServer) -> None:
+    own_postgres.say("CREATE SCHEMA interrex; ALTER DATABASE postgres SET search_path = interrex")
 
 
 def blocks() -> list[str]:
@@ -54,8 +60,7 @@ def test_a_role_with_the_rights_of_the_page_leads(own_postgres: PostgresServer) 
     for sql in blocks():
         if sql.startswith(("CREATE ROLE", "GRANT")):
             own_postgres.say(sql)
-    own_postgres.say("REVOKE CREATE ON SCHEMA public FROM PUBLIC")
-    url = own_postgres.url.replace("//postgres@", "//elections@")
+    url = own_postgres.url.replace("//postgres@", "//elections@") + "?schema=interrex"
     with (
         Election("billing", url=url, create_table=False) as election,
         election.lead() as leadership,

@@ -2,7 +2,8 @@
 -- use it? It works before there is a table, on a standby, and without any right.
 -- Answers epoch or null, the table's number or null, on a standby, fsync, process of the server, what is
 -- missing or null, the statement that gives our role what it needs: to use the table or, where there is none, to
--- make it; and whether the session began read-only.
+-- make it; and whether the session began read-only. For a table that is absent, what is missing also says whether
+-- it would be created 'in public', or 'beside public', which has one.
 -- Where no schema is named and none of the search_path may be used, it is there all the same, public by default.
 WITH place AS MATERIALIZED (
     SELECT CASE WHEN {schema_literal} = '' THEN COALESCE(current_schema(), 'public') ELSE {schema_literal} END
@@ -61,6 +62,10 @@ SELECT
     CASE
         WHEN named.ledger IS NOT NULL THEN (SELECT what FROM missing ORDER BY at LIMIT 1)
         WHEN place.schema = 'public' AND EXISTS (SELECT FROM marker) THEN 'table'
+        WHEN place.schema = 'public' THEN 'in public'
+        WHEN place.schema = 'interrex' AND EXISTS (
+            SELECT FROM pg_class WHERE relname = {table_literal} AND relnamespace = to_regnamespace('public')
+        ) THEN 'beside public'
     END,
     CASE
         WHEN present.relname IS NOT NULL AND NOT has_schema_privilege(present.relnamespace, 'USAGE')

@@ -9,6 +9,7 @@ DECLARE
 --#include api_roles.sql
     );
 BEGIN
+{placement}
 --#include table.sql
     IF api_roles IS NOT NULL AND EXISTS (
         SELECT FROM pg_class

@@ -19,7 +19,7 @@ export interface LeaderElectorConfig<Text = never> {
   lockId?: number | Text | undefined;
   /** A name for people, `leader_id` in the view. Two members of the same name are two members. Default host:pid. */
   instanceId?: string | undefined;
-  /** Where the tables are. Default `public`. */
+  /** Where the tables are. Without it they are in `public`, and a missing one is not created. */
   schema?: string | undefined;
   /** False: a migration makes table and view. Default true. */
   createTableOnInit?: boolean | Text | undefined;
@@ -33,6 +33,7 @@ export interface LeaderElectorConfig<Text = never> {
 export interface Settings {
   readonly lockId: number;
   readonly schema: string;
+  readonly isSchemaChosen: boolean;
   readonly createTable: boolean;
   readonly url: string | undefined;
   readonly election: Omit<ElectionOptions, 'url' | 'redis'> & { timeout: number };
@@ -175,6 +176,7 @@ export function settingsOf(given: LeaderElectorConfig<string>): Settings {
   return {
     lockId,
     schema: config.schema ?? DEFAULT_SCHEMA,
+    isSchemaChosen: config.schema !== undefined,
     createTable,
     url: config.url,
     election: {

@@ -17,11 +17,16 @@ import { whomItReplaced } from '../../election/log.js';
 
 const ASKED_ONCE =
   ' (the password function is called once, at startup: if the password expires, give the elector a url and a passfile)';
-/** What the core says of its table, with what this module has for it. */
-const storyOf = ({ message, option }: InterrexError) =>
-  option === 'createTable'
-    ? `${message} (here: a migration that extends LeaderElectionMigrationBase, or createTableOnInit)`
-    : message;
+const SCHEMA_OPTION =
+  "set the option schema instead of the URL's. While instances of nest-leader-election run, it must name their schema, which is 'public' by default";
+
+/** What the core says of its table and its URL, with what this module has for it. */
+function storyOf({ message, option, code }: InterrexError): string {
+  if (option === 'createTable')
+    return `${message} (here: a migration that extends LeaderElectionMigrationBase, or createTableOnInit)`;
+  if (option !== 'url') return message;
+  return `${message} (here: ${code === 'FOREIGN' ? SCHEMA_OPTION : "in the elector's option url"})`;
+}
 
 @Shared('LeaderElectorCore')
 export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShutdown {
@@ -161,10 +166,11 @@ export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShut
 
   private open(password: string | undefined): void {
     const url = this.settings.url ?? this.connection!.url(password);
-    const { lockId, schema, election } = this.settings;
+    const { lockId, schema, isSchemaChosen, election } = this.settings;
     const logger = this.logger;
     const separator = url.includes('?') ? '&' : '?';
-    const place = `${url}${separator}schema=${encodeURIComponent(schema)}`;
+    const parameter = isSchemaChosen ? 'schema' : 'default_schema';
+    const place = `${url}${separator}${parameter}=${encodeURIComponent(schema)}`;
     this.opened = new Election({ ...election, url: place })
       .on('elected', ({ term }) =>
         logger.log(

@@ -62,16 +62,17 @@ function complete(definition: DynamicModule, schema: string | undefined): Dynami
 
 function withSchema(
   given: LeaderElectorConfig<string>,
-  schema = DEFAULT_SCHEMA,
+  beside: string | undefined,
 ): LeaderElectorConfig<string> {
   checkShape(given);
+  const schema = beside ?? DEFAULT_SCHEMA;
   if ((given.schema ?? schema) !== schema) {
     throw configError(
       `schema is ${JSON.stringify(given.schema)} in what the factory of LeaderElectorModule.forRootAsync returns, and ` +
         `${JSON.stringify(schema)} next to it: set it next to useFactory`,
     );
   }
-  return { ...given, schema };
+  return { ...given, schema: beside ?? given.schema };
 }
 
 @Shared('LeaderElectorModule')

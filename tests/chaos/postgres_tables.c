@@ -106,8 +106,10 @@ void rights_that_are_withdrawn(void **state)
 void a_schema_that_is_closed(void **state)
 {
     (void)state;
-    refuse("REVOKE USAGE ON SCHEMA app FROM public", "GRANT USAGE ON SCHEMA app TO public",
-           IRX_EAUTH, "run GRANT USAGE ON SCHEMA app TO worker");
+    said(server, "", "ALTER TABLE interrex_ledger SET SCHEMA public");
+    refuse("REVOKE USAGE ON SCHEMA app, public FROM public",
+           "GRANT USAGE ON SCHEMA app, public TO public", IRX_EAUTH,
+           "run GRANT USAGE ON SCHEMA public TO worker");
 }
 
 void a_column_that_is_gone(void **state)

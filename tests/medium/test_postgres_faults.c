@@ -117,6 +117,10 @@ static void what_goes_missing_under_way(void **state)
     }
 }
 
+#define CLOSED_IN_PUBLIC                                                                           \
+    "ALTER TABLE interrex_ledger SET SCHEMA public; REVOKE USAGE ON SCHEMA app, public FROM "      \
+    "public"
+
 /* What an error tells to run helps, as it stands, step by step; or there is a table in the end. */
 static void what_is_told_to_run_helps(void **state)
 {
@@ -124,12 +128,12 @@ static void what_is_told_to_run_helps(void **state)
         const char *lack;
         const char *url;
     } cases[] = {
-        {"REVOKE USAGE ON SCHEMA app FROM public", ""},
+        {CLOSED_IN_PUBLIC, ""},
         {"REVOKE USAGE ON SCHEMA app FROM public", "?schema=app"},
         {"REVOKE INSERT ON interrex_ledger FROM worker", ""},
-        {"REVOKE USAGE ON SCHEMA app FROM public; REVOKE ALL ON interrex_ledger FROM worker", ""},
+        {CLOSED_IN_PUBLIC "; REVOKE ALL ON interrex_ledger FROM worker", ""},
         {"DROP TABLE interrex_ledger", ""},
-        {"DROP TABLE interrex_ledger; REVOKE USAGE ON SCHEMA app FROM public", ""},
+        {"DROP TABLE interrex_ledger; REVOKE USAGE ON SCHEMA app FROM public", "?schema=app"},
         {"CREATE SCHEMA \"The Jobs\"", "?schema=The%20Jobs"},
         {"DROP SCHEMA IF EXISTS \"The Jobs\" CASCADE", "?schema=The%20Jobs"},
     };
@@ -154,8 +158,10 @@ static void what_is_told_to_run_helps(void **state)
         }
         assert_int_not_equal(steps, 0);
         peer_close(p);
-        must_say("REVOKE ALL ON SCHEMA app FROM worker; REVOKE CREATE ON DATABASE postgres FROM "
-                 "worker");
+        must_say("GRANT USAGE ON SCHEMA public TO public");
+        must_say(
+            "REVOKE ALL ON SCHEMA app, public FROM worker; REVOKE CREATE ON DATABASE postgres FROM "
+            "worker");
         give_table(NULL);
     }
 }

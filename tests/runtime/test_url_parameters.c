@@ -140,7 +140,7 @@ static void the_longest_url_has_room(void **state)
     memcpy(text, begin, sizeof begin - 1);
     text[sizeof text - 1] = '\0';
     must_read(text);
-    assert_non_null(strstr(irx__pg_target_of(&url)->uri, "x&sslmode=require"));
+    assert_non_null(strstr(irx__pg_target_of(&url)->uri, "x&sslmode=verify-full"));
 }
 
 /* ---- the page ------------------------------------------------------------------------------- */

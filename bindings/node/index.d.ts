@@ -229,7 +229,6 @@ export interface WhenLeaderOptions {
  * const election = new Election({ name: 'shop', url: 'redis://localhost' });
  * election.every('report', 60_000, ({ tick }) => sendReport(tick));
  * await election.start();
- * process.once('SIGTERM', () => election.stop());
  */
 export class Election<Meta = Json, Value = Json, Message = Json>
   extends EventEmitter<ElectionEvents<Meta, Value, Message>>

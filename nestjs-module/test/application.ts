@@ -1,8 +1,11 @@
 /**
  * An application in a process of its own, for tests that send signals or await its end. `hooks` turns shutdown hooks
  * on, and so do `microservice` and `hybrid`, which are what they are called and not a context alone; `broken` has its boot
- * fail, which it survives; `unit-test` compiles it for a test and closes nothing. A second argument is the election's URL.
+ * fail, which it survives; `unit-test` compiles it for a test and closes nothing; `working` has leader work.
+ * A second argument is the election's URL.
  */
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Injectable, type LogLevel, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Transport } from '@nestjs/microservices';
@@ -14,7 +17,9 @@ import {
   LeaderElectionTestingModule,
   OnDefeated,
   OnElected,
+  WhileLeader,
 } from '@interrex/nestjs';
+import type { Leadership } from 'interrex';
 
 const [, , kind, url = 'memory:'] = process.argv;
 const say = (line: string) => process.stdout.write(`${line}\n`);
@@ -37,9 +42,20 @@ class Handler {
   }
 }
 
+@Injectable()
+class Work {
+  @WhileLeader()
+  async run({ draining }: Leadership) {
+    say('working');
+    await once(draining, 'abort');
+    await sleep(100);
+    say('finished');
+  }
+}
+
 @Module({
   imports: [LeaderElectionModule.forRoot({ name: 'application', url })],
-  providers: [Handler],
+  providers: kind === 'working' ? [Handler, Work] : [Handler],
 })
 class Application {}
 

@@ -15,10 +15,6 @@ export class RecordingLogger {
   /** Warnings and errors. */
   readonly lines: string[] = [];
   readonly quiet: string[] = [];
-  /** Without the warning about shutdown hooks, which every test that lasts a second gets. */
-  get problems(): string[] {
-    return this.lines.filter((line) => !line.includes('enableShutdownHooks'));
-  }
   log(message: unknown) {
     this.quiet.push(`log ${String(message)}`);
   }

@@ -72,7 +72,6 @@ test('the tutorial runs as printed', async (t) => {
     applyDiff(project, file, block(steps[2], 'diff'));
     await restart(2);
     const leader = await sender(instances, 2);
-    await leader.until(() => leader.lines(/enableShutdownHooks/).length, 'it warns');
     await leader.stop('SIGKILL');
     await sender(instances, 2);
     assert.deepEqual(duplicates(invoices(instances)), []);

@@ -68,7 +68,10 @@ describe('the options', () => {
       key === 'pulse_on_call' ? ABSENT : code(TLS_FIELDS[key] ?? inNode(name));
     const expected = [
       ...options.map((option) => [nameOf(option), code(option.key)]),
-      ...['url', 'redis', 'transport', 'voters', 'onError'].map((name) => [code(name), ABSENT]),
+      ...['url', 'redis', 'transport', 'voters', 'onError', 'handleSignals'].map((name) => [
+        code(name),
+        ABSENT,
+      ]),
     ];
     assert.deepEqual(rows.map(({ node, c }) => [node, c]).sort(), expected.sort());
   });

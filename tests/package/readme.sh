@@ -57,7 +57,6 @@ claim 'its Nest module equals the one whose types were checked' diff -r nestjs-m
 claim 'the scheduler' user shop "$(inline 'npm install @nestjs/schedule')"
 claim 'the queue packages' user shop "$(inline 'npm install @nestjs/bullmq')"
 claim "the producer's module" user shop "$(inline 'npx nest generate module reminders'); cp ../producer.ts $(inline src/reminders)"
-claim 'the shutdown hooks' user shop "sed -i '/app.listen/i $(inline app.enable)' src/main.ts"
 claim "the job's module" user shop "$(inline 'npx nest generate module billing'); cp ../cron.ts $(inline src/billing)"
 claim 'the application compiles' user shop "$(inline 'npm run build')"
 

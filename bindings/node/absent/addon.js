@@ -76,6 +76,7 @@ function absentAddon(reason, version = '') {
     setDefaultCa() {},
     closeAll() {},
     closeAtExit() {},
+    termination: { hasBegun: () => false, unwatch() {} },
     fence: refuse,
     schema: refuse,
     // A getter, so that an election fails before its options are checked against the few rows above.

@@ -21,8 +21,9 @@ const { Carrier } = require('./carrier.js');
 const { CaughtUp } = require('./caught-up.js');
 const { Conversation } = require('./conversation.js');
 const { SOURCE, noteAwareness, outsideWork, writerOf } = require('../supervision/current.js');
+const { halt, halting, haltingOnError, mustHalt } = require('../supervision/halting.js');
 const { LOCKS, Locks } = require('../locks/locks.js');
-const { JOBS, Jobs } = require('../jobs/once.js');
+const { JOBS, SCHEDULER, Jobs } = require('../jobs/once.js');
 const { Requests } = require('./requests.js');
 const { OFFER_JOBS, offerJobs, runNow } = require('../jobs/run-now.js');
 const { GRACE_EXTENSION } = require('../jobs/schedule/lateness.js');
@@ -104,7 +105,7 @@ class Election extends NotingEmitter {
     this.#carrier = new Carrier(this.#handle, options.transport);
     this.#credentials = options.credentials;
     this.#standing = new Standing(this.#handle, this.#requests, this.#leaderships);
-    this.#life = new Life(this.#steps(within), this.#carrier);
+    this.#life = new Life(this.#steps(within, shaped), this.#carrier);
     this.#dependents = within ? null : new Dependents(options, (own) => new Election(own));
     releaseAtExit();
   }
@@ -112,6 +113,7 @@ class Election extends NotingEmitter {
   // ---- life ------------------------------------------------------------------------------------
 
   start() {
+    if (mustHalt()) return halt();
     if (!this[IS_STARTED]) void this.#follow('life', (it) => it.start());
     return this.#life.start();
   }
@@ -133,14 +135,14 @@ class Election extends NotingEmitter {
     return this.#life.joined !== undefined;
   }
 
-  #steps(within) {
+  #steps(within, shaped) {
     return {
       start: () => {
         this.#handle.start();
         this.#locks.start();
         this.#jobs.start();
         this.#periods?.start();
-        if (!within) begins(this);
+        if (!within) begins(this, shaped);
         this.#pulse.start(this.#handle);
       },
       stop: () => {
@@ -192,7 +194,7 @@ class Election extends NotingEmitter {
     const { signal } = options;
     if (signal?.aborted) throw signal.reason;
     if (!this.#mayLead) throw configError(OBSERVER);
-    if (!this[IS_STARTED]) throw this.#life.notStarted();
+    if (!this[IS_STARTED]) return haltingOnError(Promise.reject(this.#life.notStarted()));
     const { current } = this.#leaderships;
     if (current !== null && this.isLeader() && current.check()) return current;
     return this.#waiters.wait(signal);
@@ -205,7 +207,7 @@ class Election extends NotingEmitter {
 
   tryLead(fn) {
     this.#use.note();
-    return tryLead(this[WORK], fn);
+    return halting(tryLead(this[WORK], fn));
   }
 
   fence(queue, options = {}) {
@@ -215,7 +217,8 @@ class Election extends NotingEmitter {
 
   runOnce(job, tick, fn, options = {}) {
     this.#use.note();
-    return this.#jobs.run(job, tick, fn, options);
+    const run = this.#jobs.run(job, tick, fn, options);
+    return options?.[SCHEDULER] ? run : halting(run); // a scheduler logs its job's failure
   }
 
   every(job, period, fn, options = {}) {
@@ -229,15 +232,15 @@ class Election extends NotingEmitter {
   }
 
   withLock(key, fn, options = {}) {
-    return this.#locks.run(key, fn, options);
+    return halting(this.#locks.run(key, fn, options));
   }
 
   lock(key, options = {}) {
-    return this.#locks.take(key, options);
+    return haltingOnError(this.#locks.take(key, options));
   }
 
   lockHolder(key) {
-    return this.#locks.holder(key);
+    return haltingOnError(this.#locks.holder(key));
   }
 
   get [LOCKS]() {
@@ -249,11 +252,11 @@ class Election extends NotingEmitter {
   }
 
   jobs() {
-    return this.#jobs.list();
+    return haltingOnError(this.#jobs.list());
   }
 
   resetJob(job) {
-    return this.#jobs.edit('reset', job);
+    return haltingOnError(this.#jobs.edit('reset', job));
   }
 
   runNow(job, options = {}) {
@@ -273,18 +276,19 @@ class Election extends NotingEmitter {
   }
 
   pauseJob(job, options) {
-    return this.#jobs.edit('pause', job, options);
+    return haltingOnError(this.#jobs.edit('pause', job, options));
   }
 
   resumeJob(job) {
-    return this.#jobs.edit('resume', job);
+    return haltingOnError(this.#jobs.edit('resume', job));
   }
 
   abortJob(job) {
-    return this.#jobs.edit('abort', job);
+    return haltingOnError(this.#jobs.edit('abort', job));
   }
 
   async resign() {
+    if (mustHalt()) await halt();
     this.#handle.resign();
     this.#leaderships.givenUp('resigned');
     await this.#endings.wait();
@@ -295,6 +299,7 @@ class Election extends NotingEmitter {
       throw argumentError('transfer() takes the id of a member, a string of 32 hex digits');
     if (this.#isLeader() && !this.#conversation.knows(id))
       await this.#conversation.refreshMembers();
+    if (mustHalt()) await halt();
     this.#handle.transfer(id);
     this.#leaderships.givenUp('transferred');
     await this.#endings.wait();
@@ -351,7 +356,7 @@ class Election extends NotingEmitter {
   }
 
   whenCaughtUp(options = {}) {
-    return this.#caughtUp.wait(this.#life.joined, options);
+    return haltingOnError(this.#caughtUp.wait(this.#life.joined, options));
   }
 
   members() {
@@ -372,7 +377,7 @@ class Election extends NotingEmitter {
   }
 
   problems() {
-    return readProblems(this.#handle, (timeLimit) => this.#jobs.read(timeLimit));
+    return haltingOnError(readProblems(this.#handle, (timeLimit) => this.#jobs.read(timeLimit)));
   }
 
   [PROBLEMS]() {
@@ -411,11 +416,12 @@ class Election extends NotingEmitter {
   }
 
   ask(name, payload, options = {}) {
-    return this.#caller.ask(name, payload, options, { within: writerOf(this[SOURCE])?.term });
+    const within = writerOf(this[SOURCE])?.term;
+    return haltingOnError(this.#caller.ask(name, payload, options, { within }));
   }
 
   [ASK_OWNER](where, name, payload, options) {
-    return this.#caller.ask(name, payload, options, where);
+    return haltingOnError(this.#caller.ask(name, payload, options, where));
   }
 
   handle(name, handler) {

@@ -2,6 +2,7 @@
 // The promises of start() and stop(), which may be called in any order and any number of times.
 
 const { InterrexError } = require('../common/error.js');
+const { mustHalt } = require('../supervision/halting.js');
 const { failure } = require('../supervision/interruption.js');
 const { deferred } = require('./waiters.js');
 
@@ -95,7 +96,7 @@ class Life {
     const starting = this.#starting;
     this.#starting = null;
     if (starting !== null) {
-      starting.reject(stopped('the election was stopped before it joined'));
+      if (!mustHalt()) starting.reject(stopped('the election was stopped before it joined'));
       this.#steps.abandon();
     }
     if (this.#stopping !== null) return this.#stopping.promise;

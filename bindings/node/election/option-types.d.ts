@@ -166,6 +166,14 @@ interface ErrorReporting {
   onError?: ((error: unknown, work: FailedWork) => unknown) | undefined;
 }
 
+interface SignalHandling<Text = never> {
+  /**
+   * If the application has no listener for SIGTERM, that signal stops the election, and then ends the process. With false,
+   * it does not wait for this election. Default: true.
+   */
+  handleSignals?: boolean | Text | undefined;
+}
+
 /** Carries packets between the members of a `host:` election. */
 export interface Transport {
   /**
@@ -196,6 +204,7 @@ interface Carried {
 export type ElectionOptions<Meta = Json, Text = never> = CommonOptions<Meta, Text> &
   Login<Text> &
   ErrorReporting &
+  SignalHandling<Text> &
   Carried &
   ({ url?: string | URL; redis?: never } | { url?: never; redis: RedisOptions<Text> });
 

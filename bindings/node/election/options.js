@@ -43,6 +43,7 @@ const OPTIONS = [
   'transport',
   'voters',
   'onError',
+  'handleSignals',
 ];
 
 // By the core's word for what an option takes.
@@ -82,15 +83,15 @@ function metaOf({ meta = null }) {
 }
 
 /**
- * The options as {url, pairs, meta, stallLimitMs, drainLimitMs, name, mayLead, onError}: a URL or null, the core's keys and values in turn, bytes,
- * and what the binding itself goes by.
+ * The options as {url, pairs, meta, stallLimitMs, drainLimitMs, name, mayLead, onError, handlesSignals}: a URL or null,
+ * the core's keys and values in turn, bytes, and what the binding itself goes by.
  */
 function shape(given, moreOptions = []) {
   if (given === null || typeof given !== 'object' || Array.isArray(given)) {
     throw configError(`the options are ${shown(given)}: they must be an object, at least { name }`);
   }
   refuseUnknown(given, [...OPTIONS, ...moreOptions], '');
-  const options = converted(given, { ...READERS, tls: asTls });
+  const options = converted(given, { ...READERS, tls: asTls, handleSignals: asBoolean });
   const meta = metaOf(options);
   const pairs = meta.length > 0 ? ['meta', meta.toString()] : [];
   for (const { key, kind, option } of OWN_VALUES) {
@@ -111,7 +112,9 @@ function shape(given, moreOptions = []) {
   const mayLead = options.candidate !== false && options.hidden !== true;
   const drainLimitMs = options.drainLimit ?? DRAIN_LIMIT_MS;
   const onError = errorHookOf(options.onError);
-  return { url, pairs, meta, stallLimitMs, drainLimitMs, name: options.name, mayLead, onError };
+  const { name, handleSignals: handlesSignals = true } = options;
+  checkType('handleSignals', handlesSignals, 'flag');
+  return { url, pairs, meta, stallLimitMs, drainLimitMs, name, mayLead, onError, handlesSignals };
 }
 
 /** The core's election. What it refuses without the name of an option is where the election is held. */

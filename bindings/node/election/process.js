@@ -4,6 +4,7 @@
 const cluster = require('node:cluster');
 const { isMainThread } = require('node:worker_threads');
 const native = require('../native/native.js');
+const { endWatchAtExit, forgetOnSigterm, stopOnSigterm } = require('./termination.js');
 
 const running = new Set();
 
@@ -13,7 +14,8 @@ function releaseAtExit() {
   native.watched ??= new WeakSet();
   if (native.watched.has(process)) return;
   native.watched.add(process);
-  process.on('exit', () => {
+  process.on('exit', (code) => {
+    endWatchAtExit(code);
     // Windows ends the core's thread before it calls an addon's exit functions, so nothing can be released later.
     if (isMainThread && process.platform === 'win32') native.closeAll();
     else native.closeAtExit(isMainThread);
@@ -26,12 +28,14 @@ cluster.worker?.on('disconnect', () => {
 });
 
 /** From start() on; `over` once it has stopped. */
-function begins(election) {
+function begins(election, { handlesSignals, drainLimitMs }) {
   running.add(election);
+  if (handlesSignals) stopOnSigterm(election, drainLimitMs);
 }
 
 function over(election) {
   running.delete(election);
+  forgetOnSigterm(election);
 }
 
 module.exports = { releaseAtExit, begins, over };

@@ -2,6 +2,8 @@
 // What was asked of the core and takes time: a ticket goes out, a settled event comes back, and a promise stands
 // between the two. Each promise settles once, by the election's stop unless it is a kept tick. Nothing is asked twice.
 
+const { haltingPromise } = require('../supervision/halting.js');
+
 class Requests {
   #waiting = new Map(); // by ticket
 
@@ -16,7 +18,7 @@ class Requests {
     } catch (error) {
       return Promise.reject(error);
     }
-    const promise = new Promise((resolve, reject) => {
+    const promise = haltingPromise((resolve, reject) => {
       const ticket = ask(bytes);
       if (ticket === 0) resolve();
       else this.#waiting.set(ticket, { resolve: (event) => resolve(shape(event)), reject });

@@ -2,11 +2,13 @@
 // Those who wait for the next leadership. Each is told once: the leadership, why there will be none, or the reason of its
 // own signal.
 
+const { haltingPromise } = require('../supervision/halting.js');
+
 class Waiters {
   #waiting = new Set();
 
   wait(signal) {
-    return new Promise((resolve, reject) => {
+    return haltingPromise((resolve, reject) => {
       const leave = () => {
         this.#waiting.delete(waiter);
         signal?.removeEventListener('abort', abort);

@@ -208,6 +208,7 @@ static Napi::Object Init(Napi::Env env, Napi::Object exports)
     exports.Set("periodDue", Napi::Function::New<PeriodDue>(env, "periodDue"));
     exports.Set("closeAll", Napi::Function::New<CloseAll>(env, "closeAll"));
     exports.Set("closeAtExit", Napi::Function::New<CloseAtExit>(env, "closeAtExit"));
+    exports.Set("termination", Termination(env));
     exports.Set("componentVersion", Napi::Function::New<ComponentVersion>(env, "componentVersion"));
     exports.Set("setDefaultCa", Napi::Function::New<SetDefaultCa>(env, "setDefaultCa"));
     exports.Set("fence", Napi::Function::New<Fence>(env, "fence"));

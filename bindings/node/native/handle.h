@@ -20,6 +20,9 @@ namespace interrex
 
 class Handle;
 
+// The calls of termination.cc.
+Napi::Object Termination(Napi::Env env);
+
 // What belongs to one environment (main thread or worker). Handles share it, since it may be
 // released before them.
 struct Realm {

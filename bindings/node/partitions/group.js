@@ -8,6 +8,7 @@ const native = require('../native/native.js');
 const { Election } = require('../election/election.js');
 const { FAILED_ATTEMPT, configError, tellOfAttempt } = require('../common/error.js');
 const { Keys } = require('../keys/keys.js');
+const { halting } = require('../supervision/halting.js');
 const { checkFunction } = require('../supervision/lead.js');
 const { stopped } = require('../election/life.js');
 const { shape } = require('../election/options.js');
@@ -144,7 +145,7 @@ class Partitions extends EventEmitter {
     const begin = async () => {
       if (this.#session !== session) throw stopped('the group was stopped before it joined');
       this.#lastError = null;
-      begins(this);
+      begins(this, this.#shaped);
       this.#ability.starting();
       await this.#election.start();
       if (this.#session === session) this.#ability.started();
@@ -256,7 +257,8 @@ class Partitions extends EventEmitter {
   run(handler, options = {}) {
     checkFunction(handler, 'run');
     const policy = policyOf(options);
-    return this.#run(() => this[SUPERVISE](policy, handlerOf(handler, this.#reports), false));
+    const add = () => this[SUPERVISE](policy, handlerOf(handler, this.#reports), false);
+    return halting(this.#run(add));
   }
 
   /** For @interrex/nestjs: as run(), across starts. @param {Partial<Policy>} policy @param {Handler} handler */
@@ -283,7 +285,7 @@ class Partitions extends EventEmitter {
 
   /** @param {any} options @param {(key: any, leadership: Leadership) => unknown} task */
   runKeys(options, task) {
-    return this.#run(this.#keys.prepare(options, task));
+    return halting(this.#run(this.#keys.prepare(options, task)));
   }
 
   /** For @interrex/nestjs. @param {Parameters<Keys['supervise']>} runner */

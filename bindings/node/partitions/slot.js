@@ -7,6 +7,7 @@ const { Election, IS_STARTED } = require('../election/election.js');
 const { InterrexError } = require('../common/error.js');
 const { stopped } = require('../election/life.js');
 const { Waiters } = require('../election/waiters.js');
+const { halt, mustHalt } = require('../supervision/halting.js');
 const { JOBS } = require('../jobs/once.js');
 
 /** @import { Leadership } from '../index.js' */
@@ -137,6 +138,7 @@ class Slot {
 
   /** Resolves when the election is next started. @param {AbortSignal} [signal] */
   async whenJoining(signal) {
+    if (mustHalt()) await halt();
     if (!this.#group.isRunning()) throw stopped('the group is stopped');
     this.observe();
     if (!this.election[IS_STARTED]) await this.#waiters.wait(signal);

@@ -7,6 +7,7 @@ const { types } = require('node:util');
 const { argumentError, checkWaiting } = require('../common/arguments.js');
 const { frameOf, noteAwareness, runIn, supervisedFrame } = require('./current.js');
 const { InterrexError, tell } = require('../common/error.js');
+const { halting, mustHalt } = require('./halting.js');
 const { failure, isInterruption, lateFailure } = require('./interruption.js');
 const { isUnstarted } = require('../election/life.js');
 const { asBoolean } = require('../common/settings.js');
@@ -65,7 +66,7 @@ function lead(election, work, fn, options) {
     : run(election, work, (leadership) => outcomeOf(fn, leadership), { signal, keep });
   result.then(withdraw, withdraw);
   const promise = new Promise((resolve, reject) => {
-    result.then(resolve, (error) => {
+    halting(result).then(resolve, (error) => {
       // stop() is how a lead() without end ends: no unhandled rejection where nobody looks.
       if (error instanceof InterrexError && error.code === 'STOPPED') promise.catch(() => {});
       reject(error);
@@ -159,6 +160,7 @@ async function runSupervised(election, work, fn, options) {
 
 // Resigns; where leadership is being given up already, or is gone, waits for its end.
 async function resign(election, leadership) {
+  if (mustHalt()) return; // resign() would never settle, and a failure of the function would go unreported
   try {
     await election.resign();
   } catch (error) {

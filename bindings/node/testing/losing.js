@@ -9,7 +9,13 @@ const handlers = require('../calls/handlers.js');
 const { INTERRUPTED } = require('../jobs/once.js');
 
 // A test may stand still for long, in a debugger above all. The heartbeat is short because setMeta() waits for one.
-const PATIENT = { url: 'memory:', heartbeat: 100, timeout: 600_000, stallLimit: 0 };
+const PATIENT = {
+  url: 'memory:',
+  heartbeat: 100,
+  timeout: 600_000,
+  stallLimit: 0,
+  handleSignals: false,
+};
 
 const GIVEN_UP = ['resigned', 'transferred', 'stopped'];
 

@@ -19,6 +19,7 @@ from interrex._locks.threads import ThreadLocks
 from interrex._member.author import Author
 from interrex._member.base import BaseElection
 from interrex._member.event_queue import EventQueue
+from interrex._member.halting import halting
 from interrex._member.lead import Draining, Lead, Leadership, begin, publish
 from interrex._member.threads import Threads
 from interrex._member.work import Declared, Work, chain
@@ -42,6 +43,7 @@ class Events(Iterator[Event]):
     def __iter__(self) -> Self:
         return self
 
+    @halting
     def __next__(self) -> Event:
         if self._timeout == 0.0:
             self._wait.take_ready()  # what has come already needs no time
@@ -139,6 +141,9 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
     on_error : callable, optional
         Called as ``on_error(error, work)`` for each error of background work, with a `FailedWork`.
         It must return quickly; what it raises is logged.
+    handle_signals : bool, default True
+        If the application has no handler for SIGTERM, that signal stops the election, and then
+        ends the process. False: it does not wait for this election.
 
     Raises
     ------
@@ -162,6 +167,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
                 self._life.handle.program_failed()
             self.stop()
 
+    @halting
     def start(self, *, wait: bool = True) -> None:
         life = self._life
         life.refuse_fork()
@@ -190,6 +196,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
         if life.phase != "started":
             raise life.why_stopped()
 
+    @halting
     def stop(self) -> None:
         self._life.refuse_fork()
         self._wait.ask_to_stop()
@@ -224,6 +231,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
         self._refuse_to_lead()
         return Lead(self._wait, timeout)
 
+    @halting
     def run(
         self, fn: Callable[[Leadership], R], *, progress_timeout: float | None = None
     ) -> R | None:
@@ -279,11 +287,13 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
             queue = self._life.queues.open()
         return Events(self._wait, queue, timeout)
 
+    @halting
     def resign(self) -> None:
         token = self._life.token_in_force()
         self._handle.resign()
         self._wait.until_over(token)
 
+    @halting
     def transfer(self, id: str) -> None:
         if self._may_be_newcomer(id):
             # The stale list decides if the backend is down, or in a signal handler that can't wait.
@@ -293,24 +303,30 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
         self._handle.transfer(id)
         self._wait.until_over(token)
 
+    @halting
     def set_meta(self, value: Json, timeout: float | None = None) -> None:
         self._wait.request(self._conversation.set_meta(value), timeout)
 
+    @halting
     def send(self, to: Audience, value: Json, timeout: float | None = None) -> None:
         self._wait.request(self._conversation.send(to, value), timeout)
 
+    @halting
     def publish(self, value: Json, timeout: float | None = None) -> Version:
         self._handle.note_use()
         return publish(self._wait, Author(self._life), value, timeout)
 
+    @halting
     def set_priority(self, priority: int, timeout: float | None = None) -> None:
         self._wait.request(self._life.conversation.set_priority(priority), timeout)
 
+    @halting
     def set_eligible(self, eligible: bool, timeout: float | None = None) -> None:
         token = self._life.token_in_force()
         self._wait.request(self._life.conversation.set_eligible(eligible), timeout)
         self._wait.until_over(None if eligible else token)
 
+    @halting
     def wait_caught_up(self, timeout: float | None = None) -> None:
         option_values.check_timeout(timeout)
         if not self.is_caught_up():

@@ -13,7 +13,13 @@ from interrex._errors import ConfigError
 def refuse_unknown(names: Iterable[str], written: str, also: Iterable[str] = ()) -> None:
     """Refuse what is no option; ``written`` has {} where a setting has the option's name."""
     _load.require()  # which knows the options
-    known = {"url", "on_error", *also, *(option.name for option in option_values.TABLE)}
+    known = {
+        "url",
+        "on_error",
+        "handle_signals",
+        *also,
+        *(option.name for option in option_values.TABLE),
+    }
     for name in names:
         if name not in known:
             close = difflib.get_close_matches(name, known, 1)

@@ -24,6 +24,7 @@ from interrex._member.author import Author
 from interrex._member.base import BaseElection
 from interrex._member.dependents import Dependents
 from interrex._member.event_queue import EventQueue
+from interrex._member.halting import halting_async
 from interrex._member.lead_aio import Body, Draining, Lead, Leadership, begin, publish
 from interrex._member.tasks import Tasks
 from interrex._member.work import Declared, Work
@@ -49,6 +50,7 @@ class Events(AsyncIterator[Event]):
     def __aiter__(self) -> Self:
         return self
 
+    @halting_async
     async def __anext__(self) -> Event:
         if self._queue.ended:
             raise StopAsyncIteration
@@ -85,6 +87,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
                     election._life.handle.program_failed()
             await self.stop()
 
+    @halting_async
     async def start(self, *, wait: bool = True) -> None:
         life = self._life
         life.refuse_fork()
@@ -109,6 +112,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
         if life.phase != "started":
             raise life.why_stopped()
 
+    @halting_async
     async def stop(self) -> None:
         self._wait.bind()
         self._life.ask_to_stop()
@@ -149,6 +153,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
         self._refuse_to_lead()
         return Lead(self._wait, timeout)
 
+    @halting_async
     async def run(
         self, fn: Callable[[Leadership], Awaitable[R]], *, progress_timeout: float | None = None
     ) -> R | None:
@@ -202,6 +207,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
                     return result
         return None
 
+    @halting_async
     async def wait_leader(self, timeout: float | None = None) -> Leadership:
         """Wait until this member leads; this is not leader work, so nothing is cancelled on loss.
 
@@ -233,12 +239,14 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
         self._handle.note_use()
         return Events(self._wait, self._life.queues.open(), timeout)
 
+    @halting_async
     async def resign(self) -> None:
         self._wait.bind()
         token = self._life.token_in_force()
         self._handle.resign()
         await self._wait.until_over(token)
 
+    @halting_async
     async def transfer(self, id: str) -> None:
         self._wait.bind()
         if self._may_be_newcomer(id):
@@ -248,16 +256,20 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
         self._handle.transfer(id)
         await self._wait.until_over(token)
 
+    @halting_async
     async def set_meta(self, value: Json, timeout: float | None = None) -> None:
         await self._wait.request(self._conversation.set_meta(value), timeout)
 
+    @halting_async
     async def send(self, to: Audience, value: Json, timeout: float | None = None) -> None:
         await self._wait.request(self._conversation.send(to, value), timeout)
 
+    @halting_async
     async def publish(self, value: Json, timeout: float | None = None) -> Version:
         self._handle.note_use()
         return await publish(self._wait, Author(self._life), value, timeout)
 
+    @halting_async
     async def set_priority(self, priority: int, timeout: float | None = None) -> None:
         check_timeout(timeout)
         request = self._life.conversation.set_priority(priority)
@@ -265,6 +277,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
         self._dependents.set_priority(priority)
         await self._wait.request(request, timeout)
 
+    @halting_async
     async def set_eligible(self, eligible: bool, timeout: float | None = None) -> None:
         check_timeout(timeout)
         token = self._life.token_in_force()
@@ -275,6 +288,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
         await self._dependents.until_handed_over()
         await self._wait.until_over(None if eligible else token)
 
+    @halting_async
     async def wait_caught_up(self, timeout: float | None = None) -> None:
         check_timeout(timeout)
         self._wait.bind()

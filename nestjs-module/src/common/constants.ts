@@ -34,9 +34,6 @@ export const LOG_CONTEXT = 'LeaderElection';
 /** When a client should try again. A handover is over by then; after a crash it may need several tries. */
 export const FAIL_OVER_SECONDS = 2;
 
-/** How long after the boot the shutdown hooks are looked for: `createApplicationContext` boots before they are enabled. */
-export const HOOKS_CHECK_DELAY_MS = 1000;
-
 /**
  * The injection token of an election.
  *

@@ -27,7 +27,7 @@ import {
   type Type,
 } from '@nestjs/common';
 import { HttpAdapterHost, type ModulesContainer } from '@nestjs/core';
-import { HOOKS_CHECK_DELAY_MS, LOG_CONTEXT } from '../common/constants.js';
+import { LOG_CONTEXT } from '../common/constants.js';
 import { noteClosing, whenReleased } from './closing-servers.js';
 import { releaseBeforeFatalSignal } from './fatal-signal.js';
 import { ElectionRegistry } from './registry.js';
@@ -101,7 +101,6 @@ export class ElectionLife implements OnModuleDestroy, OnApplicationShutdown {
   private releasePort: (() => void) | undefined;
   private shutdownHooks = 0;
   private shutdownLimit: NodeJS.Timeout | undefined;
-  private hooksCheck: NodeJS.Timeout | undefined;
 
   constructor(
     @Inject(ElectionRegistry) private readonly registry: ElectionRegistry,
@@ -128,11 +127,9 @@ export class ElectionLife implements OnModuleDestroy, OnApplicationShutdown {
       await this.registry.stop();
       throw error;
     }
-    this.checkHooksLater();
   }
 
   onModuleDestroy(): Promise<void> {
-    clearTimeout(this.hooksCheck);
     clearImmediate(this.beginning);
     if (this.server?.listening) this.releasePort ??= noteClosing(this.server);
     this.stopping ??= this.registry.stop().then(() => this.limitShutdown());
@@ -166,7 +163,6 @@ export class ElectionLife implements OnModuleDestroy, OnApplicationShutdown {
   }
 
   private start(): void {
-    this.checkHooksLater();
     for (const start of this.registry.start()) {
       start.catch((error: unknown) => this.registry.logFailedStart(error));
     }
@@ -219,21 +215,6 @@ export class ElectionLife implements OnModuleDestroy, OnApplicationShutdown {
       'The server is not listening: this instance will not join the election until it is.',
     );
     void this.registry.stop();
-  }
-
-  /** Once, and not while this instance takes no part: it has no leader work then. */
-  private checkHooksLater(): void {
-    this.hooksCheck ??= setTimeout(() => this.warnWithoutHooks(), HOOKS_CHECK_DELAY_MS).unref();
-  }
-
-  /** Without a listener a SIGTERM ends the process at once: no hook runs, and leader work is cut off in the middle. */
-  private warnWithoutHooks(): void {
-    const signal = process.platform === 'win32' ? 'SIGINT' : 'SIGTERM'; // Windows delivers no SIGTERM
-    if (this.registry.isForTests || process.listenerCount(signal) > 0) return;
-    this.logger.warn(
-      `Shutdown hooks are off: on ${signal}, leader work is killed and leadership is not handed over. ` +
-        'Call app.enableShutdownHooks().',
-    );
   }
 }
 

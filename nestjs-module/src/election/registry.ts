@@ -61,7 +61,7 @@ export class ElectionRegistry {
   readonly root: Election;
   /** Whether decorated methods have been looked for: a call before that has no answer. */
   explored = false;
-  /** A unit test needs neither shutdown hooks nor a scheduler. */
+  /** A unit test needs no scheduler. */
   readonly isForTests: boolean = false;
   readonly waitsForStart: boolean;
   readonly shutdownLimitMs: number;

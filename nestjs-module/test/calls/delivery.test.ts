@@ -44,10 +44,7 @@ describe('a remote method of a minified class', () => {
     const name = uniqueName();
     const { service, logger } = await build(name, 'a', 'b');
     await service.whenLeader();
-    assert.match(
-      logger.problems[0]!,
-      /'a.find' looks minified.* has taken this name.* option name/,
-    );
+    assert.match(logger.lines[0]!, /'a.find' looks minified.* has taken this name.* option name/);
     assert.deepEqual(await (await build(name, 'a', 'b')).find(), ['prices', 'users']);
     for (const names of [['b', 'c'], ['b', 'a'], ['b']])
       assert.deepEqual(
@@ -88,7 +85,7 @@ describe('a remote method of a minified class', () => {
     await service.whenLeader();
     assert.deepEqual(await service.ask('Eth.find()', { value: [] }), { value: 'users' });
     assert.deepEqual(await (await build(name, 'Api', 'Sms')).find(), ['Api', 'Sms']);
-    assert.deepEqual(logger.problems, []);
+    assert.deepEqual(logger.lines, []);
   });
 
   it("takes three letters for minified if a module's name is as short", async () => {
@@ -129,7 +126,7 @@ describe('a remote call', () => {
     for (const error of [rpc, new RpcException('text'), new GrpcNotFoundException()])
       assert.deepEqual((await sent(error)).getError(), error.getError());
     assert.deepEqual(await sent(new OutOfStock('none')), new OutOfStock('none'));
-    assert.deepEqual(logger.problems, []);
+    assert.deepEqual(logger.lines, []);
     assert.equal((await sent(new NoOrder())).constructor, NotFoundException);
     assert.equal((await sent(new RpcException(new Error('internal')))).constructor, Error);
   });

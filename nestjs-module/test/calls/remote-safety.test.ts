@@ -121,9 +121,9 @@ describe("a remote method's result", () => {
       await assert.rejects(standby.order());
       await assert.rejects(standby.file(), /Accounts\.file returned a file or stream/);
     }
-    assert.equal(logger.problems.length, 2);
-    assert.match(logger.problems[0]!, /Accounts\.index: the result's Map .* Return plain data/);
-    assert.match(logger.problems[1]!, /Accounts\.order: .* @Catch\(OutOfStock\)/);
+    assert.equal(logger.lines.length, 2);
+    assert.match(logger.lines[0]!, /Accounts\.index: the result's Map .* Return plain data/);
+    assert.match(logger.lines[1]!, /Accounts\.order: .* @Catch\(OutOfStock\)/);
   });
 
   it("does not depend on the caller's context, which is said once", async () => {
@@ -141,8 +141,8 @@ describe("a remote method's result", () => {
     });
     for (const tenant of ['a', 'b'])
       assert.equal(await context.run(tenant, () => leader.current()), undefined);
-    assert.equal(logger.problems.length, 1);
-    assert.match(logger.problems[0]!, /Tenants\.current: the caller's context .* as arguments/);
+    assert.equal(logger.lines.length, 1);
+    assert.match(logger.lines[0]!, /Tenants\.current: the caller's context .* as arguments/);
   });
 });
 

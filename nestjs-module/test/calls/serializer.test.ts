@@ -78,7 +78,7 @@ describe('a remote result', () => {
         assert.deepEqual(await site.respond(route), await site.respond(route, make));
     const [status, [, user]] = (await standby.respond()) as [number, unknown[]];
     assert.deepEqual([status, user], [200, { key: 'key', at: 5, title: 3 }]);
-    assert.deepEqual(standby.logger.problems, []);
+    assert.deepEqual(standby.logger.lines, []);
     const { prototype } = ClassSerializerInterceptor;
     assert.equal(prototype.intercept, intercept.value);
     assert.equal(prototype.transformToPlain, transformToPlain.value);

@@ -216,26 +216,6 @@ describe('a server', () => {
     await service.whenLeader();
   });
 
-  it('is told that its hooks are off once it takes part', async () => {
-    const logger = new RecordingLogger();
-    const app = await create({}, logger);
-    const warned = () => logger.lines.filter((line) => /hooks are off/.test(line)).length;
-    const listeners = process.rawListeners('SIGTERM') as NodeJS.SignalsListener[];
-    process.removeAllListeners('SIGTERM'); // the test runner's may be there
-    mock.timers.enable({ apis: ['setTimeout'] });
-    try {
-      await assert.rejects(app.listen(await occupied()), /EADDRINUSE/);
-      mock.timers.tick(60_000);
-      assert.equal(warned(), 0);
-      await app.listen(0);
-      mock.timers.tick(60_000);
-      assert.equal(warned(), 1);
-    } finally {
-      mock.timers.reset();
-      for (const listener of listeners) process.on('SIGTERM', listener);
-    }
-  });
-
   it('whose address has to be looked up, or is none, never leads either', async () => {
     const port = await occupied();
     for (const [place, rule] of [

@@ -176,7 +176,7 @@ describe('every decorator', () => {
         await app.close();
       }
       assert.ok(seen.has('defeated'));
-      assert.deepEqual(logger.problems, []);
+      assert.deepEqual(logger.lines, []);
     });
   }
 });
@@ -276,7 +276,7 @@ describe('a @LeaderCron method', () => {
       'read',
       'typed',
     ]);
-    const warned = logger.problems.map((line) => /Work\.(\w+):.*passRun/.exec(line)?.[1]);
+    const warned = logger.lines.map((line) => /Work\.(\w+):.*passRun/.exec(line)?.[1]);
     assert.deepEqual(warned, ['untyped', 'union', 'forwardingFlag']);
   });
 
@@ -310,7 +310,7 @@ describe('a @LeaderCron method', () => {
     const logger = new RecordingLogger();
     const metadata = { imports: [ScheduleModule.forRoot()], providers: [Work] };
     await bootWith({ name: uniqueName() }, metadata, logger).finally(() => getTimeout.restore());
-    assert.deepEqual([getTimeout.callCount(), logger.problems], [2, []]);
+    assert.deepEqual([getTimeout.callCount(), logger.lines], [2, []]);
   });
 
   describe('that cannot have its guarantees logs one error', () => {
@@ -328,7 +328,7 @@ describe('a @LeaderCron method', () => {
       }
     }
     function assertLogged(pattern: RegExp) {
-      const errors = logger.problems.filter((line) => line.startsWith('error'));
+      const errors = logger.lines.filter((line) => line.startsWith('error'));
       assert.equal(errors.length, 1, errors.join('\n'));
       assert.match(errors[0]!, pattern);
     }

@@ -143,15 +143,14 @@ describe('shutdown', () => {
     child.kill('SIGTERM');
     assert.deepEqual(await exit, [null, 'SIGTERM']);
     assert.match(output().replace('booted\n', ''), /elected\ndefeated stopped\nclosed\n/);
-    assert.doesNotMatch(output(), /hooks are off/);
   });
 
-  it('warns once where the hooks are off', async () => {
-    const { child, exit, output } = application();
-    await until('it warned', () => output().includes('hooks are off'));
+  it('by SIGTERM drains the leader work, and runs no hook, where they are off', async () => {
+    const { child, exit, output } = application('working');
+    await until('it works', () => /working/.test(output()) && /booted/.test(output()));
     child.kill('SIGTERM');
-    await exit;
-    assert.equal(output().match(/Shutdown hooks are off/g)?.length, 1);
-    assert.match(output(), /enableShutdownHooks/);
+    assert.deepEqual(await exit, [null, 'SIGTERM']);
+    const lines = output().trim().split('\n');
+    assert.deepEqual(lines.slice(3), ['finished', 'defeated stopped']);
   });
 });

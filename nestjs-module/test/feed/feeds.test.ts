@@ -78,7 +78,7 @@ describe('@FeedQueue', () => {
         jobs.map(({ data }) => data.n),
         [1, 2, 11, 12, 13, 14],
       );
-      assert.deepEqual(logger.problems, []);
+      assert.deepEqual(logger.lines, []);
     });
   }
 
@@ -107,8 +107,8 @@ describe('@FeedQueue', () => {
       return { feed, health: async () => JSON.parse(JSON.stringify(await check())).it };
     };
     const [owner, standby] = [await start(), await start()];
-    await until('it fails again', () => logger.problems.length >= 2);
-    for (const line of logger.problems)
+    await until('it fails again', () => logger.lines.length >= 2);
+    for (const line of logger.lines)
       assert.match(
         line,
         /^error @FeedQueue on Broken.read: .*\nRangeError: no source\n +at Broken.read/,

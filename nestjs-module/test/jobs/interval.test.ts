@@ -152,7 +152,7 @@ describe('periods', () => {
     }
     const logger = new RecordingLogger();
     await bootWith({ name: uniqueName() }, { providers: [Timers] }, logger);
-    const [clean, seed, ...others] = logger.problems;
+    const [clean, seed, ...others] = logger.lines;
     assert.match(clean!, /Timers.clean .*@LeaderInterval\(60000\)/);
     assert.match(seed!, /Timers.seed .*once per release/);
     assert.deepEqual(others, []);

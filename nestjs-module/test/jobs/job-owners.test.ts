@@ -87,9 +87,9 @@ describe('@LeaderCron on instances that differ', () => {
     assert.equal(leader.service.jobConflict, null);
     const standby = await instance(name, { name: 'report' });
     const { logger } = standby; // the last logger serves both
-    await until('both have logged it', () => logger.problems.length > 1);
+    await until('both have logged it', () => logger.lines.length > 1);
     const line = `error ${name}: ${leader.service.jobConflict}`;
-    assert.deepEqual(logger.problems, [line, line]);
+    assert.deepEqual(logger.lines, [line, line]);
     for (const { app, service } of [leader, standby]) {
       assert.match(service.jobConflict!, /leader lacks "report".* lacks "yearly"/);
       const { it } = await app.get(LeaderHealthIndicator).check('it');
@@ -111,7 +111,7 @@ describe('@LeaderCron on instances that differ', () => {
     await until('it has caught up', () => ticks.length >= 5);
     const offsets = ticks.slice(0, 5).map((due) => due - last);
     assert.deepEqual(offsets, [1000, 2000, 3000, 4000, 5000]);
-    assert.deepEqual(logger.problems, []);
+    assert.deepEqual(logger.lines, []);
   });
 });
 
@@ -142,7 +142,7 @@ describe('a @LeaderCron method that is registered twice', () => {
     const second = runs[0]![0] + 1000;
     await until('a third tick runs', () => runs.at(-1)![0] >= second + 1000);
     const between = runs.filter(([due]) => due >= second && due < second + 1000);
-    return [between.map(([, who]) => who).sort(), logger.problems.join()] as const;
+    return [between.map(([, who]) => who).sort(), logger.lines.join()] as const;
   }
   const inRegion = (name: string) => [Client, { provide: 'region', useValue: { name } }];
 

@@ -42,9 +42,6 @@ describe("a job's name", () => {
     }
     const logger = new RecordingLogger();
     await bootWith({ name: uniqueName() }, { providers: [Xe] }, logger);
-    assert.match(
-      logger.problems.join(),
-      /^warn @LeaderInterval on Xe\.charge: [^@]*minified[^@]*$/,
-    );
+    assert.match(logger.lines.join(), /^warn @LeaderInterval on Xe\.charge: [^@]*minified[^@]*$/);
   });
 });

@@ -69,7 +69,7 @@ describe('a @LeaderCron job that must not overlap', () => {
       await until('it runs', () => job.runs.length > 0);
       const second = await job.start('second');
       const isSkip = (line: string) => /^warn .*was skipped, because the job is still/.test(line);
-      await until('a skip is logged', () => first.logger.problems.some(isSkip));
+      await until('a skip is logged', () => first.logger.lines.some(isSkip));
       await first.service.transfer(second.service.id!);
       assert.equal(job.runs[0]!.run.signal.aborted, true);
       const before = await second.skips();
@@ -77,7 +77,7 @@ describe('a @LeaderCron job that must not overlap', () => {
       job.release();
       await until('the successor runs it', () => job.runs.at(-1)!.label === 'second');
       assert.equal(job.most, 1);
-      assert.doesNotMatch(first.logger.problems.join(), /no leader/);
+      assert.doesNotMatch(first.logger.lines.join(), /no leader/);
     });
   }
 
@@ -100,7 +100,7 @@ describe('a @LeaderCron job that must not overlap', () => {
     assert.equal(await write(), undefined);
     await timer.fireOnTick();
     assert.equal(job.runs.length, 1);
-    assert.equal(logger.problems.filter((line) => /a call was skipped/.test(line)).length, 2);
+    assert.equal(logger.lines.filter((line) => /a call was skipped/.test(line)).length, 2);
     job.release();
   });
 

@@ -46,7 +46,7 @@ describe('LeaderScheduler', () => {
     const offsets = runs.slice(0, 3).map(([, due]) => due - runs[0]![1]);
     assert.deepEqual(offsets, [0, 1000, 2000]);
     assert.deepEqual([...new Set(runs.map(([label]) => label))], ['first', 'second']);
-    assert.deepEqual(second.logger.problems, []); // the last logger serves both
+    assert.deepEqual(second.logger.lines, []); // the last logger serves both
   });
 
   it('lists a job at once, changes its schedule, logs its errors and removes it', async () => {
@@ -62,7 +62,7 @@ describe('LeaderScheduler', () => {
     scheduler.add('kept', EACH_SECOND, (run) => ticks.kept.push(run.tick));
     await recorded(({ outcome }) => outcome === 'failed');
     assert.match(
-      logger.problems[0]!,
+      logger.lines[0]!,
       /^error job "digest" failed at tick \S+Z: Error: no mail server/,
     );
     assert.deepEqual([scheduler.remove('digest'), scheduler.remove('digest')], [true, false]);

@@ -59,7 +59,7 @@ describe('steering a job', () => {
       ticks.filter((it) => it > fromMs && it < toMs),
       [],
     );
-    assert.deepEqual(next.logger.problems, []);
+    assert.deepEqual(next.logger.lines, []);
   });
 
   it('runs a job that a startup hook calls, on the first leader alone', async () => {
@@ -81,7 +81,7 @@ describe('steering a job', () => {
     await until('it has run', () => runs > 0);
     const logger = new RecordingLogger();
     await bootWith({ name }, metadata, logger);
-    await until('the standby skips it', () => logger.problems.some((it) => /was skipped/.test(it)));
+    await until('the standby skips it', () => logger.lines.some((it) => /was skipped/.test(it)));
     assert.equal(runs, 1);
   });
 
@@ -109,7 +109,7 @@ describe('steering a job', () => {
     const first = await bootWith({ name, timeout: 60_000 }, metadata, logger);
     await until('it has run', () => runners.length > 0);
     await until('the typo is logged', () =>
-      /runNow\("typo"\) failed.*does not schedule/.test(logger.problems.join()),
+      /runNow\("typo"\) failed.*does not schedule/.test(logger.lines.join()),
     );
     await bootWith({ name, timeout: 60_000 }, metadata, logger);
     await until('it has run again', () => runners.length > 1);
@@ -160,7 +160,7 @@ describe('steering a job', () => {
     fail(new Error('no disk'));
     const record = await standby.recorded(({ manual }) => manual?.outcome === 'failed');
     assert.deepEqual([record.tick, record.paused], [null, true]);
-    assert.match(standby.logger.problems.join(), /^error job "export" failed: Error: no disk/);
+    assert.match(standby.logger.lines.join(), /^error job "export" failed: Error: no disk/);
   });
 
   it('names runNow when a standby first skips a call of the method', async () => {
@@ -168,8 +168,8 @@ describe('steering a job', () => {
     await (await instance(name, () => {}, YEARLY)).service.whenLeader();
     const { jobs, logger } = await instance(name, () => assert.fail('on a standby'), YEARLY);
     for (let calls = 0; calls < 2; calls++) await jobs.run({} as JobRun);
-    assert.equal(logger.problems.length, 1);
-    assert.match(logger.problems[0]!, /^warn job "export": a call was skipped.*runNow\("export"\)/);
+    assert.equal(logger.lines.length, 1);
+    assert.match(logger.lines[0]!, /^warn job "export": a call was skipped.*runNow\("export"\)/);
   });
 
   it('warns of an option that no cron knows', () => {
@@ -180,7 +180,7 @@ describe('steering a job', () => {
       @LeaderCron(YEARLY, options)
       async run() {}
     }
-    assert.match(logger.problems.join(), new RegExp(`${Jobs.name}.run: unknown option overlapp`));
+    assert.match(logger.lines.join(), new RegExp(`${Jobs.name}.run: unknown option overlapp`));
   });
 
   it('gives a manual run that waits for its turn to the next leader, unless it has timed out', async () => {
@@ -219,6 +219,6 @@ describe('steering a job', () => {
     await leader.app.close();
     await until('the successor runs it', () => ticks.length > 0);
     assert.ok(ticks[0]! > last.skippedTick!);
-    assert.deepEqual(standby.logger.problems, []);
+    assert.deepEqual(standby.logger.lines, []);
   });
 });

@@ -77,22 +77,22 @@ describe('one owner per key', () => {
     await a.gateway.group.refreshKeys();
     await until('the other has listed them', () => `${[...b.gateway.held].sort()}` === '1,9');
     assert.equal((await a.gateway.send(9, 'late')).by, b.gateway.group.id);
-    assert.deepEqual([a.logger.problems, b.logger.problems], [[], []]);
+    assert.deepEqual([a.logger.lines, b.logger.lines], [[], []]);
   });
 
   it('logs a failing key and a bad listing, and keeps the other keys', async () => {
     listed = [-1, 1];
     const { gateway, logger } = await instance(uniqueName());
-    await until('it fails twice', () => logger.problems.length > 1 && gateway.held.has(1));
+    await until('it fails twice', () => logger.lines.length > 1 && gateway.held.has(1));
     assert.match(
-      logger.problems[1]!,
+      logger.lines[1]!,
       /^error @ForEachKey on Gateway.hold \(key -1\) failed \(attempt 2\), restarting in 40 ms: RangeError/,
     );
     listed = [{ id: 1 }];
     await gateway.group.refreshKeys();
     const isListing = (line: string) =>
       /Gateway.hold: the listing of keys has .* at index 0/.test(line);
-    await until('it is logged', () => logger.problems.some(isListing));
+    await until('it is logged', () => logger.lines.some(isListing));
     assert.deepEqual([...gateway.held], [1]);
   });
 

@@ -165,7 +165,7 @@ describe("an application's whole life", () => {
         wait: Infinity,
         signal: controller.signal,
       });
-      await until('it is logged', () => /^error shop: /.test(logger.problems.join()));
+      await until('it is logged', () => /^error shop: /.test(logger.lines.join()));
       controller.abort();
       await assert.rejects(waiting, { name: 'AbortError' });
     };
@@ -237,7 +237,7 @@ describe("an application's whole life", () => {
     const { app } = await instance({ onApplicationShutdown }, { shutdownLimit: '100' }, logger);
     await app.close();
     assert.equal(ended, 'STOPPED');
-    assert.match(logger.problems.join(), /Raise shutdownLimit/);
+    assert.match(logger.lines.join(), /Raise shutdownLimit/);
   });
 
   it('has no locks between a stop() and a start() of its own', async () => {

@@ -37,8 +37,8 @@ describe('unrelated work', () => {
     await until('the leader knows the standby', () => service.members().length === 2);
     await service.runOnce('export', 1, async () => {
       isDown = true;
-      await until('it has failed repeatedly', () => logger.problems.length > 2);
-      assert.match(logger.problems[2]!, /because resigning would abort a running job/);
+      await until('it has failed repeatedly', () => logger.lines.length > 2);
+      assert.match(logger.lines[2]!, /because resigning would abort a running job/);
       assert.equal(draining.aborted, false);
     });
     await standby.whenLeader();
@@ -59,9 +59,9 @@ describe('unrelated work', () => {
     await (await instance(name, Common)).service.whenLeader();
     const alike = await instance(name, Common);
     const { app, service, logger } = await instance(name, Common, Producer);
-    await until('it is logged', () => logger.problems.length > 0);
+    await until('it is logged', () => logger.lines.length > 0);
     assert.match(service.jobConflict!, /@WhileLeader on Producer\.produce.*candidate to false/);
-    assert.deepEqual(logger.problems, [`warn ${name}: ${service.jobConflict}`]);
+    assert.deepEqual(logger.lines, [`warn ${name}: ${service.jobConflict}`]);
     const { it } = await app.get(LeaderHealthIndicator).check('it');
     assert.deepEqual([it!.status, it!.jobConflict], ['degraded', service.jobConflict]);
     assert.equal(alike.service.jobConflict, null);

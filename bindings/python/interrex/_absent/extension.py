@@ -103,6 +103,14 @@ def drain_admit(key: int, is_nested: bool, has_waited: bool, has_calls: bool) ->
     return (run, wait, decline, decline)[key] if has_calls and not has_waited else decline
 
 
+def is_terminating() -> bool:
+    return False
+
+
+def unwatch_termination() -> None:
+    """Do nothing: test elections never watch."""
+
+
 def status_page() -> str:
     return "The status page needs the extension module of interrex, which is not loaded."
 

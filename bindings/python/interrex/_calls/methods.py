@@ -17,6 +17,7 @@ from interrex._common.call_data import RUN_NOW
 from interrex._common.option_values import check_text
 from interrex._common.wrappers import report_bypassed
 from interrex._errors import error_for
+from interrex._member.halting import halting, halting_async
 from interrex._member.handlers import Handler, Incoming
 from interrex._member.life import Life
 from interrex._member.process import Waiting
@@ -140,9 +141,11 @@ class ThreadCalls(Calls):
     _wait: Threads
     _stalls_without_calls = False  # any call on the election resets its stall_limit
 
+    @halting
     def ask(self, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
         return Outgoing(self._life, name, payload, timeout).in_thread(self._wait)
 
+    @halting
     def run_now(
         self, job: str, timeout: float = 30.0, *, tick: datetime | int | None = None
     ) -> None:
@@ -199,9 +202,11 @@ class TaskCalls(Calls):
 
     _wait: Tasks
 
+    @halting_async
     async def ask(self, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
         return await Outgoing(self._life, name, payload, timeout).in_task(self._wait)
 
+    @halting_async
     async def run_now(
         self, job: str, timeout: float = 30.0, *, tick: datetime | int | None = None
     ) -> None:

@@ -118,6 +118,11 @@ def converted(given: Mapping[str, Any]) -> dict[str, Any]:
     return {option.name: _converted(option.kind, given.get(option.name)) for option in TABLE}
 
 
+def flag(name: str, value: object) -> bool:
+    """Return an option of True or False that is not in the core's table."""
+    return _flag(name, _converted("flag", value)) == "true"
+
+
 def _converted(kind: str, value: object) -> object:
     if kind == "text":
         return _trimmed(value, is_name=True)

@@ -17,6 +17,7 @@ from interrex._jobs.attempts import Attempts, Unattended
 from interrex._jobs.kept import Kept
 from interrex._jobs.once import Call, Once, end_of_pause, records
 from interrex._jobs.options import job_options
+from interrex._member.halting import halting, halting_async
 from interrex._member.lead import Leadership
 from interrex._member.life import Life
 from interrex._member.requests import Pending
@@ -94,6 +95,7 @@ class ThreadJobs(_Jobs):
 
     _wait: Threads
 
+    @halting
     def run_once(
         self,
         job: str,
@@ -158,11 +160,13 @@ class ThreadJobs(_Jobs):
             raise TypeError(_NO_LOOP)
         return self._run_once(once, fn)
 
+    @halting
     def jobs(self) -> list[JobRecord]:
         """Return the last run of every job in the ledger."""
         self._wait.request(Call(self._wait.life, _READ).request, None)
         return records(self._wait.life)
 
+    @halting
     def problems(self) -> list[Problem]:
         """Return what keeps the election's work from getting done; empty when all is well."""
         life = self._wait.life
@@ -174,10 +178,12 @@ class ThreadJobs(_Jobs):
                 raise
         return known_problems(life.handle)
 
+    @halting
     def reset_job(self, job: str) -> None:
         """Delete the record of ``job``, so that any tick can run again. Any member may."""
         self._wait.request(self._edit(job, Mode.RESET).request, None)
 
+    @halting
     def pause_job(self, job: str, *, until: datetime | float | None = None) -> None:
         """Let no member start a tick of ``job`` until it is resumed, or until ``until``.
 
@@ -185,10 +191,12 @@ class ThreadJobs(_Jobs):
         """
         self._wait.request(self._edit(job, Mode.PAUSE, until).request, None)
 
+    @halting
     def resume_job(self, job: str) -> None:
         """End the pause of ``job``. Its ticks are not made up."""
         self._wait.request(self._edit(job, Mode.RESUME).request, None)
 
+    @halting
     def abort_job(self, job: str) -> None:
         """Abort the runs of ``job`` on any member, as ``time_limit`` does, and end its attempts."""
         self._wait.request(self._edit(job, Mode.ABORT).request, None)
@@ -262,6 +270,7 @@ class TaskJobs(_Jobs):
             self, token: Token, work: Work, make: Callable[[], Awaitable[Any]]
         ) -> Any: ...
 
+    @halting_async
     async def run_once(
         self,
         job: str,
@@ -286,11 +295,13 @@ class TaskJobs(_Jobs):
         check_function(fn)
         return await self._run_once(once, fn)
 
+    @halting_async
     async def jobs(self) -> list[JobRecord]:
         """Return the last run of every job in the ledger."""
         await self._wait.request(Call(self._wait.life, _READ).request, None)
         return records(self._wait.life)
 
+    @halting_async
     async def problems(self) -> list[Problem]:
         """Return what keeps the election's work from getting done; empty when all is well."""
         life = self._wait.life
@@ -302,18 +313,22 @@ class TaskJobs(_Jobs):
                 raise
         return known_problems(life.handle)
 
+    @halting_async
     async def reset_job(self, job: str) -> None:
         """Delete the record of ``job``, so that any tick can run again. Any member may."""
         await self._wait.request(self._edit(job, Mode.RESET).request, None)
 
+    @halting_async
     async def pause_job(self, job: str, *, until: datetime | float | None = None) -> None:
         """Pause ``job`` on all members. ``until`` is as in `interrex.Election.pause_job`."""
         await self._wait.request(self._edit(job, Mode.PAUSE, until).request, None)
 
+    @halting_async
     async def resume_job(self, job: str) -> None:
         """End the pause of ``job``. Its ticks are not made up."""
         await self._wait.request(self._edit(job, Mode.RESUME).request, None)
 
+    @halting_async
     async def abort_job(self, job: str) -> None:
         """Abort the runs of ``job`` on any member, as ``time_limit`` does, and end its attempts."""
         await self._wait.request(self._edit(job, Mode.ABORT).request, None)

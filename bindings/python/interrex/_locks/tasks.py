@@ -7,6 +7,7 @@ from typing import Literal
 from interrex._errors import LeadershipLost
 from interrex._locks.lock import Hold, holder_request
 from interrex._locks.options import Arguments, lock_arguments
+from interrex._member.halting import halt_task, halting_async
 from interrex._member.lead_aio import Body, Leadership
 from interrex._member.tasks import Tasks
 from interrex._types import LockHolder, Token
@@ -52,12 +53,16 @@ class Locking:
             await self._wait.until(lambda: pending.settled)
             self._bodies.append(_LockBody(self._wait, hold.granted(pending), hold))
             return self._bodies[-1].leadership
-        except BaseException:
+        except BaseException as error:
             hold.end()
+            await halt_task(error)
             raise
 
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        await self._bodies.pop().release(error)
+        try:
+            await self._bodies.pop().release(error)
+        finally:
+            await halt_task(error)
 
 
 class TaskLocks:
@@ -81,6 +86,7 @@ class TaskLocks:
         """
         return Locking(self._wait, lock_arguments(locals()))
 
+    @halting_async
     async def lock_holder(self, key: str) -> LockHolder | None:
         """Ask the store who holds the lock of ``key``, without taking it; None if nobody does."""
         self._wait.bind()

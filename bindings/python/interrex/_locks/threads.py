@@ -8,6 +8,7 @@ from typing import Literal
 from interrex._errors import InterrexError
 from interrex._locks.lock import Hold, holder_request
 from interrex._locks.options import Arguments, lock_arguments
+from interrex._member.halting import halt_thread, halting
 from interrex._member.lead import Leadership
 from interrex._member.threads import Threads
 from interrex._member.work import chain
@@ -35,6 +36,7 @@ class Locking:
             return leadership
         except BaseException as error:
             hold.end()
+            halt_thread(error)
             if isinstance(error, InterrexError) and self._wait.life.is_unused():
                 error.add_note("Call start() first. With candidate=False, the first lock does so.")
             raise
@@ -47,6 +49,7 @@ class Locking:
                 self._wait.take_ready()  # the event that tells why
         finally:
             hold.end()
+        halt_thread(error)
         if is_lost and error is None:
             raise hold.loss(leadership.token)
         if is_lost and error is not None:
@@ -107,6 +110,7 @@ class ThreadLocks:
         """
         return Locking(self._wait, lock_arguments(locals()), self._join_for_lock)
 
+    @halting
     def lock_holder(self, key: str) -> LockHolder | None:
         """Ask the store who holds the lock of ``key``, without taking it; None if nobody does."""
         self._join_for_lock()

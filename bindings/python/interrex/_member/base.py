@@ -89,6 +89,7 @@ class BaseElection(HostCalls):
         transport: Send | Sender | None = None,
         voters: list[str] | tuple[str, ...] | None = None,
         on_error: OnError | None = None,
+        handle_signals: bool | str | None = None,
     ) -> None:
         arguments = {key: value for key, value in locals().items() if value is not None}
         del arguments["self"], arguments["__class__"]
@@ -101,6 +102,7 @@ class BaseElection(HostCalls):
         if on_error is not None and not is_hook(on_error):
             rule = "it must be a function that takes the error and the work"
             raise _options.refusal("on_error", type(on_error), rule)
+        handles_signals = handle_signals is None or _options.flag("handle_signals", handle_signals)
         given = _options.converted(locals())  # by name, as the core's table has them
         name = given["name"]
         given["credentials"] = None if credentials is None else True
@@ -122,6 +124,7 @@ class BaseElection(HostCalls):
         self._life = Life(name, handle, self._conversation)
         self._life.transport = carrier
         self._life.on_error = on_error
+        self._life.handles_signals = handles_signals and not self._takes_mocks
         if given["drain_limit"] is not None:
             self._life.drain_limit = given["drain_limit"]
         self._login = None if credentials is None else Login(credentials, handle)

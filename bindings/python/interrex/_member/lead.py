@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from interrex._errors import LeadershipLost
 from interrex._member.author import Author
+from interrex._member.halting import halt_thread
 from interrex._member.leadership import BaseDraining, BaseLeadership
 from interrex._member.threads import Threads
 from interrex._member.work import Work, awaiting_leadership, chain, give_up
@@ -96,12 +97,14 @@ class Lead:
     def __enter__(self) -> Leadership:
         piece = begin(self._wait, self._timeout)
         if piece is None:
+            halt_thread()
             raise self._wait.life.why_stopped()
         self._pieces.append(piece)
         return piece.leadership
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         loss = self._pieces.pop().end(patient=error is None)
+        halt_thread(error)
         if loss is None:
             return
         if error is None:

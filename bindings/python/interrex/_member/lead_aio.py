@@ -11,6 +11,7 @@ import asyncio
 
 from interrex._errors import LeadershipLost
 from interrex._member.author import Author
+from interrex._member.halting import halt_task
 from interrex._member.leadership import BaseDraining, BaseLeadership
 from interrex._member.scopes import HeldLock
 from interrex._member.tasks import Tasks
@@ -161,9 +162,13 @@ class Lead:
     async def __aenter__(self) -> Leadership:
         body = await begin(self._wait, self._timeout)
         if body is None:
+            await halt_task()
             raise self._wait.life.why_stopped()
         self._bodies.append(body)
         return body.leadership
 
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        await self._bodies.pop().leave(error)
+        try:
+            await self._bodies.pop().leave(error)
+        finally:
+            await halt_task(error)

@@ -12,10 +12,12 @@ from __future__ import annotations
 import concurrent.futures
 import functools
 import inspect
+import sys
 from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, ParamSpec, Protocol, TypeVar, overload
 
 from interrex._common.wrappers import report_registered_task, report_unstarted
+from interrex._member.halting import halt_unless_in_loop, halting_async
 from interrex._member.process import Waiting
 from interrex._member.work import Work
 from interrex._types import Token
@@ -77,7 +79,7 @@ def leader_only(
                     return declined(function)
                 work.leadership = wait.leadership(Token(*raw))
                 call = functools.partial(function, *args, **kwargs)
-                return await guard(Token(*raw), work, call)
+                return await halting_async(guard)(Token(*raw), work, call)
 
             return call_async
 
@@ -107,6 +109,7 @@ def leader_only(
                 work.leave()
                 if not goes_on:
                     work.end()
+                    halt_unless_in_loop(sys.exception())
 
         return call
 

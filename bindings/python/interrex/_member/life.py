@@ -19,6 +19,7 @@ from interrex._common.background import LOGGER
 from interrex._common.error_hook import OnError, call_hook
 from interrex._errors import ElectionTimeout, ForkedError, InterrexError, LeadershipLost
 from interrex._interrex import Handle
+from interrex._member import termination
 from interrex._member.conversation import Conversation, Foreign
 from interrex._member.event_queue import EventQueues
 from interrex._member.handlers import Handlers
@@ -70,6 +71,7 @@ class Life:
         self.observers: list[Callable[[Event], None]] = []  # get every event; they must not wait
         self.locks: set[HeldLock] = set()  # held or asked for
         self.drain_limit = DRAIN_LIMIT_S
+        self.handles_signals = False
         self.is_retired = False  # its application is shutting down, so nothing waits to lead
         self.is_exiting = False  # the interpreter's exit has stopped it
         # Set by a group of partitions for its elections.
@@ -99,6 +101,7 @@ class Life:
             self.is_exiting = False
             self._last_error = self._trouble = self._warned_pid = None
             self.queues.forget()
+            termination.note_started(self)
 
     def ask_to_stop(self) -> None:
         self.stops += 1
@@ -142,6 +145,7 @@ class Life:
             if self.phase != "stopping":
                 self._trouble = self._last_error
             self.phase = "stopped"
+            termination.note_stopped(self)
         elif event.kind == "error":
             self._last_error = event.error
         elif event.kind == "defeated" and event.token and event.reason:

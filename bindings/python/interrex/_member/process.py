@@ -9,7 +9,10 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from interrex._common.background import STARTS
 from interrex._common.weak import those_alive
+from interrex._interrex import is_terminating
+from interrex._member import termination
 from interrex._member.closing import close_or_drain
+from interrex._member.halting import await_termination
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
 from interrex._types import Event, Token
@@ -72,6 +75,9 @@ def register(waiting: Waiting) -> None:
 
 
 def _end_all() -> None:
+    termination.forget_all()
+    if is_terminating():
+        await_termination()  # a program that ends during the drain must not report success
     Exit.begun = True
     together: dict[Life, list[Life]] = {}
     for life in [waiting.life for waiting in those_alive(_known)]:
@@ -88,6 +94,7 @@ def _end_all() -> None:
 
 def _after_fork_in_child() -> None:
     STARTS.pending.clear()
+    termination.forget_all()
     for waiting in those_alive(_known):
         waiting.reset()
 

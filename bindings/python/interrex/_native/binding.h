@@ -103,6 +103,12 @@ IRX_PY_METHODS(IRX_PY_DECLARE)
 PyObject *irx__py_take(PyObject *object, PyObject *args);
 extern PyMethodDef irx__py_methods[];
 
+/* The module's functions in termination.c. */
+PyObject *irx__py_watch_termination(PyObject *module, PyObject *args);
+PyObject *irx__py_unwatch_termination(PyObject *module, PyObject *unused);
+PyObject *irx__py_catch_termination(PyObject *module, PyObject *unused);
+PyObject *irx__py_is_terminating(PyObject *module, PyObject *unused);
+
 /* Makes the bell readable, if the handle has one. From any thread. */
 void irx__py_ring_bell(irx__py_handle *self);
 

@@ -17,6 +17,7 @@ from interrex._keys.calls import outgoing
 from interrex._keys.runner import REFRESH
 from interrex._keys.tasks import TaskRunner, admit
 from interrex._member import process
+from interrex._member.halting import halting_async
 from interrex._member.lead_aio import Leadership
 from interrex._member.tasks import Tasks
 from interrex._partitions.base import BasePartitions, Calls, E, wanted_login
@@ -95,6 +96,7 @@ class TaskPartitions(BasePartitions[E]):
         if not self._wait.life.is_forked():
             await self.stop()
 
+    @halting_async
     async def start(self, *, wait: bool = True) -> None:
         """Join the group; see `interrex.Partitions.start`."""
         group, life = self._group, self._wait.life
@@ -112,12 +114,14 @@ class TaskPartitions(BasePartitions[E]):
         if life.phase != "started":
             raise life.why_stopped()
 
+    @halting_async
     async def stop(self) -> None:
         """Drain all partitions, leave, and return once that is done; inside a handler, at once."""
         self._bind()
         self._group.ask_to_stop()
         await self._until_ended(lambda: not self._group.is_active)
 
+    @halting_async
     async def set_eligible(self, eligible: bool, timeout: float | None = None) -> None:
         """With False, give up all partitions but remain a member; return once they have drained."""
         self._bind()
@@ -126,6 +130,7 @@ class TaskPartitions(BasePartitions[E]):
         if not eligible:
             await self._until_ended(self._drained())
 
+    @halting_async
     async def run(self, fn: Handler, *, progress_timeout: float | None = None) -> None:
         """Await ``fn(partition, leadership)`` in a task at each assignment, until the group stops.
 
@@ -162,6 +167,7 @@ class TaskPartitions(BasePartitions[E]):
                 await asyncio.wait(tasks)
         self._raise_failure()
 
+    @halting_async
     async def run_keys(
         self,
         fn: Handler,
@@ -187,6 +193,7 @@ class TaskPartitions(BasePartitions[E]):
             await runner.run(self._wait)
         self._raise_failure()
 
+    @halting_async
     async def refresh_keys(self) -> None:
         """Have every member list its keys; return once this one has applied or reported its own."""
         self._bind()
@@ -194,6 +201,7 @@ class TaskPartitions(BasePartitions[E]):
         await self._group.own.send("all", REFRESH)
         await self._wait.until(has_listed)
 
+    @halting_async
     async def ask(self, key: Key, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
         """Run a handler on the owner of ``key``, at most once; see `interrex.Partitions.ask`."""
         self._bind()

@@ -17,6 +17,7 @@ from interrex._election import Election, Events
 from interrex._keys.calls import outgoing
 from interrex._keys.runner import REFRESH
 from interrex._keys.threads import ThreadRunner, admit
+from interrex._member.halting import halting
 from interrex._member.lead import Leadership
 from interrex._partitions.base import BasePartitions, Calls, refuse_own_life, wanted_login
 from interrex._partitions.group import TICK_S, Group
@@ -111,6 +112,7 @@ class Partitions(BasePartitions[Election]):
         if not self._wait.life.is_forked():
             self.stop()
 
+    @halting
     def start(self, *, wait: bool = True) -> None:
         """Join the group, as `Election.start` joins an election; partitions are assigned later.
 
@@ -140,12 +142,14 @@ class Partitions(BasePartitions[Election]):
         if life.phase != "started":
             raise life.why_stopped()
 
+    @halting
     def stop(self) -> None:
         """Drain all partitions, leave, and return once that is done; inside a handler, at once."""
         self._wait.life.refuse_fork()
         self._group.ask_to_stop()
         self._until_ended(lambda: not self._group.is_active)
 
+    @halting
     def set_eligible(self, eligible: bool, timeout: float | None = None) -> None:
         """With False, give up all partitions but remain a member; return once they have drained."""
         option_values.check_timeout(timeout)
@@ -167,6 +171,7 @@ class Partitions(BasePartitions[Election]):
         self._wait.life.refuse_fork()
         return Events(self._wait, self._wait.amidst(self._group.open_queue), timeout)
 
+    @halting
     def run(self, fn: Handler, *, progress_timeout: float | None = None) -> None:
         """Call ``fn(partition, leadership)`` in a thread at each assignment, until the group stops.
 
@@ -216,6 +221,7 @@ class Partitions(BasePartitions[Election]):
                 self._wait.until(lambda: not group.is_active, pause)
         self._raise_failure()
 
+    @halting
     def run_keys(
         self,
         fn: Handler,
@@ -264,6 +270,7 @@ class Partitions(BasePartitions[Election]):
             runner.run(self._wait)
         self._raise_failure()
 
+    @halting
     def refresh_keys(self) -> None:
         """Have every member list its keys; return once this one has applied or reported its own."""
         self._wait.life.refuse_fork()
@@ -271,6 +278,7 @@ class Partitions(BasePartitions[Election]):
         self._group.own.send("all", REFRESH)
         self._wait.until(has_listed)
 
+    @halting
     def ask(self, key: Key, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
         """Run a handler on the owner of ``key``, at most once; see `Election.ask`.
 

@@ -1,0 +1,98 @@
+"""Keeps the stop that follows SIGTERM from the application's own code.
+
+That code was written for a signal that ends the process, and would take a return for success or
+crash on an error. Leader work, the blocks of locks and the library's own threads and tasks are
+never halted, because the drain waits for them.
+"""
+
+from __future__ import annotations
+
+import functools
+import time
+from collections.abc import Awaitable, Callable
+from typing import Any, Never, TypeVar, cast
+
+from interrex._common.background import LOGGER, is_in_own_thread
+from interrex._errors import InterrexError
+from interrex._interrex import is_terminating
+from interrex._member.work import running_here
+
+F = TypeVar("F", bound=Callable[..., Any])
+A = TypeVar("A", bound=Callable[..., Awaitable[Any]])
+
+_PAUSE_S = 60.0
+
+
+def await_termination() -> Never:
+    while True:
+        time.sleep(_PAUSE_S)  # gevent lets the other greenlets go on
+
+
+def _must_halt() -> bool:
+    return is_terminating() and not (is_in_own_thread() or any(running_here()))
+
+
+def _log(error: object) -> None:
+    if isinstance(error, Exception) and not isinstance(error, InterrexError):
+        LOGGER.error("work failed after SIGTERM: %s", error, exc_info=error)
+
+
+def halt_thread(error: object = None) -> None:
+    """Never return after SIGTERM. ``error`` is what the caller would have raised."""
+    if _must_halt():
+        _log(error)
+        await_termination()
+
+
+def halt_unless_in_loop(error: object) -> None:
+    """The same for a call that a task may make, since other work drains on that task's loop."""
+    if _must_halt():
+        import asyncio  # the blocking API does not load it
+
+        if asyncio._get_running_loop() is None:
+            halt_thread(error)
+
+
+async def halt_task(error: object = None) -> None:
+    """The same for a task."""
+    if _must_halt():
+        import asyncio  # the blocking API does not load it
+
+        task = asyncio.current_task()
+        if task is not None and task.get_name().startswith("interrex"):
+            return
+        _log(error)
+        while True:
+            await asyncio.sleep(_PAUSE_S)  # its timer keeps the task from being collected
+
+
+def halting(method: F) -> F:
+    """Decorate a blocking call that neither returns nor raises after SIGTERM."""
+
+    @functools.wraps(method)
+    def call(*args: Any, **kwargs: Any) -> Any:
+        try:
+            result = method(*args, **kwargs)
+        except Exception as error:
+            halt_thread(error)
+            raise
+        halt_thread()
+        return result
+
+    return cast("F", call)
+
+
+def halting_async(method: A) -> A:
+    """The same for a coroutine function."""
+
+    @functools.wraps(method)
+    async def call(*args: Any, **kwargs: Any) -> Any:
+        try:
+            result = await method(*args, **kwargs)
+        except Exception as error:
+            await halt_task(error)
+            raise
+        await halt_task()
+        return result
+
+    return cast("A", call)

@@ -4,8 +4,6 @@
 const { Election } = require('interrex');
 
 const election = new Election({ name: 'example' }); // set INTERREX_URL, such as to local:
-process.once('SIGTERM', () => election.stop());
-process.once('SIGINT', () => election.stop());
 
 election.on('leader', (leader) => console.log(leader ? `${leader.label} leads` : 'no leader'));
 election.on('defeated', ({ reason }) => console.log(`no longer the leader: ${reason}`));

@@ -51,7 +51,7 @@ def assert_survives_deploy(command: list[str], name: str, url: str, folder: path
             eventually(lambda: sum(member.candidate for member in observer.members()) == 2)
             assert progress(new_log) == []
             old.terminate()
-            assert old.wait(LIMIT) in (0, -signal.SIGTERM)  # Nest raises the signal again
+            assert old.wait(LIMIT) in (0, -signal.SIGTERM)
             eventually(lambda: len(progress(new_log)) >= 3)
     interrupted, *later = progress(old_log)
     assert progress(new_log)[:2] == [interrupted, "sent"]

@@ -38,6 +38,8 @@ EXAMPLES = sorted([*ROOT.glob("examples/node/*"), *ROOT.glob("examples/python/*.
 PROGRAMS = [*(it for it in programs(*SUFFIXES) if not it.file and it.page != PRODUCTION), *EXAMPLES]
 # How a program names its election, in each language.
 NAME = re.compile(r"(?:name: '|(?:Election|Partitions)\(\s*\"|\"name\", \")([\w-]+)['\"]")
+ENDLESS = re.compile(r"setInterval\(|while True:|(election|group)\.(run|every)\(")
+ENDS_ITSELF = re.compile(r"\.stop\(\)|await using")
 
 
 def label(program: Block | pathlib.Path) -> str:
@@ -133,14 +135,34 @@ class Program:
         return code, output, without_slow_steps(errors)
 
 
+def text_of(program: Block | pathlib.Path) -> str:
+    return program.text if isinstance(program, Block) else program.read_text("utf-8")
+
+
 def lasts(program: Block | pathlib.Path) -> bool:
-    """Whether it goes on until somebody ends it. Such a one has to know of the signal that does."""
-    text = program.text if isinstance(program, Block) else program.read_text("utf-8")
-    return "SIGTERM" in text
+    """Whether it goes on until somebody ends it."""
+    text = text_of(program)
+    return "SIGTERM" in text or (bool(ENDLESS.search(text)) and not ENDS_ITSELF.search(text))
 
 
-@pytest.mark.parametrize("sent", [signal.SIGTERM, signal.SIGINT], ids=lambda sent: sent.name)
-@pytest.mark.parametrize("program", [p for p in PROGRAMS if lasts(p)], ids=label)
+def signals_for(program: Block | pathlib.Path) -> list[signal.Signals]:
+    """Those after which it must have handed over. Ctrl-C ends a plain Node.js at once."""
+    hears_ctrl_c = "SIGINT" in text_of(program) or "from interrex" in text_of(program)
+    return [signal.SIGTERM, signal.SIGINT] if hears_ctrl_c else [signal.SIGTERM]
+
+
+def status_after(sent: signal.Signals, text: str) -> int:
+    return 0 if sent.name in text else -sent
+
+
+@pytest.mark.parametrize(
+    ("program", "sent"),
+    [
+        pytest.param(program, sent, id=f"{label(program)}-{sent.name}")
+        for program in filter(lasts, PROGRAMS)
+        for sent in signals_for(program)
+    ],
+)
 def test_a_program_that_lasts_ends_at_a_signal_and_gives_its_leadership_up(
     program: Block | pathlib.Path,
     sent: signal.Signals,
@@ -152,12 +174,13 @@ def test_a_program_that_lasts_ends_at_a_signal_and_gives_its_leadership_up(
     assert run.was_signalled, f"it ended before it had its effect; it said {output}{errors}"
     # Python's own end on Ctrl-C is the exception, after every `with` was left.
     interrupted = sent == signal.SIGINT and errors.rstrip().endswith("KeyboardInterrupt")
-    assert (code, errors) == (0, "") or (interrupted and code == -sent), (code, errors)
+    expected = (status_after(sent, text_of(program)), "")
+    assert (code, errors) == expected or (interrupted and code == -sent), (code, errors)
     assert run.vacated(), f"it left its leadership behind; it said {output}"
 
 
 @pytest.mark.parametrize("program", [p for p in PROGRAMS if not lasts(p)], ids=label)
-def test_a_program_that_names_no_signal_ends_by_itself(
+def test_any_other_program_ends_by_itself(
     program: Block | pathlib.Path, shared_redis: RedisServer, tmp_path: pathlib.Path
 ) -> None:
     run = Program(program, shared_redis, tmp_path)
@@ -221,8 +244,8 @@ def test_every_block_is_in_a_language_that_is_looked_at() -> None:
         ("README.md", "python", "interrex"),
         ("docs/languages/c.md", "c", "interrex.h"),
         ("README.md", "ts", "@interrex/nestjs"),
-        ("docs/languages/node.md", "js", "SIGTERM"),
-        ("docs/languages/python.md", "python", "SIGTERM"),
+        ("docs/languages/node.md", "js", "isLeader"),
+        ("docs/languages/python.md", "python", "election.run("),
         ("docs/languages/python.md", "python", "aio"),
         ("docs/guides/fencing.md", "js", "interrex/fence"),
         ("docs/guides/fencing.md", "python", "fence.redis"),

@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -17,7 +18,7 @@ from conftest import LIMIT, eventually, without_slow_steps
 from deploy import assert_survives_deploy, with_work
 from pages import ROOT, Block, programs
 from redis import Redis
-from test_pages import PROGRAMS, Program, label, lasts
+from test_pages import PROGRAMS, Program, label, lasts, status_after
 
 from interrex import Election
 
@@ -46,7 +47,8 @@ def running(program: Program) -> Iterator[pathlib.Path]:
         yield output
         assert process.poll() is None, errors.read_text()
         process.terminate()
-        assert (process.wait(LIMIT), without_slow_steps(errors.read_text())) == (0, "")
+        expected = (status_after(signal.SIGTERM, pathlib.Path(program.command[-1]).read_text()), "")
+        assert (process.wait(LIMIT), without_slow_steps(errors.read_text())) == expected
     finally:
         process.kill()
         process.wait()

@@ -130,7 +130,8 @@ def test_a_project_of_a_page(name, line, shared_redis, tmp_path):
             if command in WEB_SERVERS:
                 hand_over(*WEB_SERVERS[command], shared_redis, running)
             process.terminate()
-        assert process.wait(LIMIT) == 0, log.read_text()
+        is_plain = line.startswith("python ") and "manage.py" not in line  # so it has no handler
+        assert process.wait(LIMIT) == (-signal.SIGTERM if is_plain else 0), log.read_text()
         assert "manage.py" not in line or effect(running)
     finally:
         with contextlib.suppress(ProcessLookupError):  # with its workers

@@ -16,11 +16,9 @@ onMedium('local', (place) => {
     await second.line(''); // it knows who leads
     assert.ok(!second.lines.some((line) => line.startsWith('leading')));
     first.kill('SIGTERM');
-    assert.deepEqual((await first.ended()).code, 0);
+    assert.equal((await first.ended()).signal, 'SIGTERM');
     assert.ok(first.lines.includes('no longer the leader: stopped'));
     await second.line('leading, term');
-    second.kill('SIGINT');
-    assert.equal((await second.ended()).code, 0);
   });
 
   it('lead.mjs does its job', async (t) => {

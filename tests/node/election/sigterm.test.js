@@ -88,6 +88,14 @@ onMedium('redis', (place) => {
     await run(t, source, settings).line('ready');
   });
 
+  it('work that outlasts drainLimit is handed over', async (t) => {
+    const settings = { ...options(), drainLimit: 200 };
+    const child = await terminated(t, program('later(election.lead(stuck));'), settings);
+    await assertEnd(child, ['ready', 'draining']);
+    const standby = await started(t, settings);
+    await until(() => standby.isLeader(), 'the standby leads');
+  });
+
   it('a feed hands over after its last job', async (t) => {
     const settings = options();
     const source = program(`

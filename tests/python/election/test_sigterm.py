@@ -178,11 +178,18 @@ def test_a_feed_hands_over_after_its_last_job(ready, shared):
 
 
 def test_work_that_fails_meanwhile_is_logged(ready):
-    program = ready(within(THREADS, "election.run(lambda it: work(it) or 1 / 0)"))
+    code = """
+        import logging
+        logging.basicConfig(stream=sys.stdout, format="%(message)s")
+        lock, holder = election.lock("so that the drain lasts"), contextvars.Context()
+        holder.run(lock.__enter__)
+        election.run(lambda it: work(it) or 1 / 0)
+    """
+    program = ready("import contextvars\n" + within(THREADS, code))
     program.signal(signal.SIGTERM)
-    output, errors = program.process.communicate()
-    assert (program.process.returncode, output) == (KILLED, "finished\n")
-    assert "ZeroDivisionError" in errors
+    assert program.line() == "finished"
+    assert program.line() == "work failed after SIGTERM: division by zero"
+    assert "later code" not in last_words(program)
 
 
 def test_other_threads_finish_while_the_main_thread_is_inside_sqlite(ready):
@@ -218,6 +225,13 @@ def test_a_frozen_store_does_not_keep_the_process_alive(ready, own_redis):
     own_redis.freeze()
     program.signal(signal.SIGTERM)
     eventually(lambda: program.process.poll() == KILLED)
+
+
+def test_work_that_outlasts_the_drain_limit_is_handed_over(ready, shared):
+    program = ready(within(THREADS, "election.run(stuck)"), shared | {"drain_limit": 0.2})
+    with Election(**shared) as standby:
+        assert last_words(program) == "draining"
+        eventually(standby.is_leader)
 
 
 def test_a_second_signal_ends_the_drain(ready):

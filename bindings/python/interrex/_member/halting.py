@@ -8,7 +8,7 @@ never halted, because the drain waits for them.
 from __future__ import annotations
 
 import functools
-import time
+import threading
 from collections.abc import Awaitable, Callable
 from typing import Any, Never, TypeVar, cast
 
@@ -22,10 +22,12 @@ A = TypeVar("A", bound=Callable[..., Awaitable[Any]])
 
 _PAUSE_S = 60.0
 
+_awaited: list[object] = []  # a task that is collected would run its `finally` clauses
+
 
 def await_termination() -> Never:
     while True:
-        time.sleep(_PAUSE_S)  # gevent lets the other greenlets go on
+        threading.Event().wait(_PAUSE_S)  # gevent refuses a wait that nothing could end
 
 
 def _must_halt() -> bool:
@@ -62,8 +64,9 @@ async def halt_task(error: object = None) -> None:
         if task is not None and task.get_name().startswith("interrex"):
             return
         _log(error)
-        while True:
-            await asyncio.sleep(_PAUSE_S)  # its timer keeps the task from being collected
+        never = asyncio.get_running_loop().create_future()
+        _awaited.append(never)
+        await never
 
 
 def halting(method: F) -> F:

@@ -8,10 +8,9 @@ thread, is inherited by forked children, and would look like the application's o
 from __future__ import annotations
 
 import contextlib
-import functools
 import math
 import sys
-import time
+import threading
 import weakref
 from typing import TYPE_CHECKING
 
@@ -23,6 +22,7 @@ if TYPE_CHECKING:
     from interrex._member.life import Life
 
 _POLL_S = 0.005
+_REPORT_S = 0.05  # the failure of work is logged just after the work has ended
 
 _limits: dict[weakref.ref[Life], float] = {}  # the drain limits of the running elections
 
@@ -70,13 +70,12 @@ def _renew_watch() -> None:
             return
 
 
-def _is_drained(life: Life, began: float) -> bool:
+def _is_drained(life: Life) -> bool:
     """Ask the core, because the thread or event loop that takes the events may be blocked."""
     try:
         if life.phase in ("starting", "started"):
             life.ask_to_stop()
-        is_overdue = _interrex.now() >= began + life.drain_limit
-        return life.status().role == "stopped" and (is_overdue or not life.handle.has_work())
+        return life.token_in_force() is None and not life.handle.has_work()
     except InterrexError:  # closed
         return True
 
@@ -87,12 +86,18 @@ def _running() -> list[Life]:
     return sorted(lives, key=lambda life: life.partition is not None)
 
 
-def _drain() -> None:
-    is_drained = functools.partial(_is_drained, began=_interrex.now())
-    while not all(list(map(is_drained, _running()))):
-        time.sleep(_POLL_S)
-    for life in _running():
-        life.handle.close_if_idle()  # waits for the last releases
+def _flush() -> None:
     for stream in (sys.stdout, sys.stderr):
         with contextlib.suppress(AttributeError, OSError, ValueError):  # None, broken or closed
             stream.flush()
+
+
+def _drain() -> None:
+    """Work that outlasts its limit keeps this waiting, while the core releases its leadership."""
+    while [life for life in _running() if not _is_drained(life)]:
+        _flush()
+        threading.Event().wait(_POLL_S)
+    for life in _running():
+        life.handle.close_if_idle()  # waits for the last releases
+    threading.Event().wait(_REPORT_S)
+    _flush()

@@ -141,7 +141,7 @@ def test_a_start_that_takes_too_long_tells_its_limit(name):
 def test_the_signature_has_the_options_of_the_core():
     hints = typing.get_type_hints(Election.__init__)
     parameters = {name: hints[name] for name in inspect.signature(Election).parameters}
-    assert parameters.keys() - {"url", "transport", "voters", "on_error"} == {
+    assert parameters.keys() - {"url", "transport", "voters", "on_error", "handle_signals"} == {
         option.name for option in TABLE
     } - {"pulse_on_call"}
     for option in TABLE:

@@ -25,12 +25,12 @@ onEveryMedium((place) => {
     const open = watchResources(t);
     const name = freshName();
     const election = await leading(t, { name, url: place.url });
-    assert.equal(open.size, 1);
+    assert.equal(open.size, 2, 'its events and the watch for SIGTERM');
     for (let i = 0; i < 3; i++) {
       await election.stop();
       await until(() => open.size === 0, 'nothing is open');
       await election.start();
-      assert.equal(open.size, 1);
+      assert.equal(open.size, 2);
       await election.whenLeader();
     }
     const follower = await started(t, { name, url: place.url });

@@ -12,7 +12,8 @@ import time
 
 # As text, in which tests/windows/wine_hook.py can replace the signals.
 PROGRAM = pathlib.Path(__file__).with_name("importer.py").read_text()
-PACE = {"heartbeat": 0.2, "timeout": 1}
+# `takeover` selects the fast profile, in older releases too.
+PACE = {"takeover": "fast", "heartbeat": 0.2, "timeout": 1}
 LIMIT = 60  # seconds: only a hang takes this long
 
 

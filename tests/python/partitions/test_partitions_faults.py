@@ -68,7 +68,7 @@ def group(request, stack, tmp_path):
     with contextlib.ExitStack() as members:
         group = Importers(members, tmp_path, reach(stack, server), 12)
         if request.param == "far PostgreSQL":
-            group.pace = {}  # the defaults: a shorter heartbeat would fill its one connection
+            group.pace = {"profile": "fast"}  # a shorter heartbeat would fill its one connection
         yield group
 
 
@@ -129,10 +129,12 @@ def test_on_a_directory_a_freeze_during_a_write_is_reported_and_a_kill_ends_it(s
     group.assert_no_checkpoint_went_back()
 
 
+@pytest.mark.parametrize("profile", ["fast", "steady"])
 def test_another_list_that_joins_during_a_restart_never_works_beside_the_first(
-    stack, tmp_path, own_redis
+    stack, tmp_path, own_redis, profile
 ):
     group = Importers(stack, tmp_path, own_redis.url, 4)
+    group.pace = PACE | {"takeover": None, "profile": profile}
     group.add("a")
     group.add("b")
     group.expect(a=2, b=2)

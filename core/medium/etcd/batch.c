@@ -95,6 +95,18 @@ static void take_answer(irx_medium *medium, irx__etcd_answer *answer)
     free(present.all);
 }
 
+/* The renewal of a steady lease is never routine. */
+static bool renews(const irx__etcd_batch *batch)
+{
+    for (const irx__etcd_seat *mine = batch->sent.first; mine; mine = mine->next) {
+        const irx__call *call = mine->calls.first;
+        if (call && !call->is_send && call->op.kind == IRX_OP_RENEW) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void answered(void *owner, irx__http_request *request, unsigned status, const char *body,
                      size_t length)
 {
@@ -108,7 +120,7 @@ static void answered(void *owner, irx__http_request *request, unsigned status, c
                           &why) != 0) {
         take_error(medium, meaning, &why);
     } else if (irx__etcd_is_same(medium, &answer)) {
-        if (medium->batch.is_routine) {
+        if (renews(&medium->batch)) {
             irx__etcd_survey_if_due(medium);
         }
         take_answer(medium, &answer);

@@ -92,4 +92,11 @@ void irx__hub_touch(irx_election *election);
 void irx__hub_connect(irx__hub *hub, irx_channel channel);
 void irx__hub_disconnect(irx__hub *hub, irx_channel channel, uint64_t generation);
 
+/* Is it behind a transaction pooler, which gives it neither a presence nor notifications? */
+static inline bool irx__hub_is_pooled(const irx__hub *hub)
+{
+    const irx__hub_channel *presence = &hub->channels[IRX_CHANNEL_PRESENCE];
+    return presence->state != IRX__HUB_UP && presence->down_code == IRX_EUNSUPPORTED;
+}
+
 #endif

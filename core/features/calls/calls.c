@@ -66,7 +66,7 @@ static irx__call_facts facts_of(const irx__calls *calls)
         .is_draining = irx__snapshot_read(&e->snapshot).role == IRX_ROLE_DRAINING,
         .is_last = calls->stop_until_ns != 0 &&
                    !may_have_successor(e, calls->stop_until_ns - e->options.drain_limit_ns),
-        .is_pooled = presence->state != IRX__HUB_UP && presence->down_code == IRX_EUNSUPPORTED,
+        .is_pooled = irx__hub_is_pooled(e->hub),
     };
 }
 

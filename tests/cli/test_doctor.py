@@ -319,13 +319,13 @@ def test_a_postgres_that_may_forget(doctor):
 
 
 def test_a_directory_and_why_it_is_meant(doctor, tmp_path):
-    status, found = doctor()
+    status, found = doctor("--url", "local:")
     assert (status, states(found)) == (0, {"company": "warning"})
     assert f"/tmp/interrex-{os.geteuid()}" in found["directory"]["found"]
     assert "PrivateTmp" in found["company"]["found"]
 
     place = tmp_path / "place\x1b[31m"
-    status, found = doctor(INTERREX_DIR=str(place))
+    status, found = doctor("--url", "local:", INTERREX_DIR=str(place))
     assert (status, states(found)) == (0, {})
     assert found["directory"]["found"] == f"{tmp_path}/place?[31m, from $INTERREX_DIR"
     assert not place.exists()
@@ -341,7 +341,7 @@ def test_a_directory_and_why_it_is_meant(doctor, tmp_path):
 @pytest.mark.parametrize("terminal", [True, False])
 def test_colours_are_for_terminals(terminal):
     ours, theirs = pty.openpty() if terminal else os.pipe()
-    environment = clean_environment(TERM="xterm")
+    environment = clean_environment(TERM="xterm", INTERREX_URL="local:")
     environment.pop("NO_COLOR", None)
     subprocess.run([str(PROGRAM), "doctor"], env=environment, stdout=theirs, check=True)
     said = os.read(ours, 4096)

@@ -150,7 +150,7 @@ def test_history_that_is_never_compacted(start):
 @pytest.mark.parametrize(
     ("compacted", "used_mib", "age_days", "state", "found"),
     [
-        (-1, 127, 1, "ok", "fills it in about 11.7 days"),
+        (-1, 127, 1, "ok", "fills it in about 38.9 days"),
         (-1, 128, 0, "warning", "never been compacted, and uses 128 MiB of its 2048 MiB"),
         (0, 1, 3, "warning", "never been compacted"),
         (7, 1023, 100, "ok", "has been compacted"),

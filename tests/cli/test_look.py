@@ -203,7 +203,7 @@ def test_watch_tells_each_change(place, members):
     [
         (["problems"], "unknown command problems; did you mean check?"),
         (["stats"], "unknown command stats; did you mean status?"),
-        (["status"], "--name is missing"),
+        (["status", "--url", "local:"], "--name is missing"),
         (["status", "--nmae", "x"], "did you mean --name?"),
         (["status", "--name", "x", "--name", "y"], "--name is given twice"),
         (["status", "--url", "local:", "-u", "memory:"], "--url is given twice"),

@@ -167,6 +167,6 @@ def test_nothing_of_an_ephemeral_election_stays(redis):
     ],
 )
 def test_what_it_can_not_do_is_refused(words, told):
-    asked = interrex("purge", *words)
+    asked = interrex("purge", *words, INTERREX_URL="local:")
     assert (asked.returncode, asked.stdout) == (64, "")
     assert told in asked.stderr

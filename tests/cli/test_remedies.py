@@ -22,6 +22,7 @@ YEAR = 365 * 86400
 OWNER = """
 import sys, interrex
 options = dict(url=sys.argv[1], links="off", heartbeat=0.2, timeout=30, successor="newest")
+options["profile"] = "fast"
 election, feed = (interrex.Election(name, **options) for name in ("x", "x.feed.orders"))
 election.start()
 feed.start()
@@ -35,7 +36,8 @@ raise MemoryError
 """
 STANDBY = f"""
 import sys, interrex
-election = interrex.Election("x", url=sys.argv[1], links="off", heartbeat=0.2, timeout=30)
+options = dict(profile="fast", links="off", heartbeat=0.2, timeout=30)
+election = interrex.Election("x", url=sys.argv[1], **options)
 election.start()
 election.every("legacy", {YEAR}, lambda _: None)
 if input() == "exception":

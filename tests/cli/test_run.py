@@ -130,7 +130,7 @@ def test_a_leader_that_is_asked_to_resign_ends_its_command_and_stands_by(far, tm
 
 
 def test_a_command_never_outlives_its_leadership_into_the_next_one(far, redis, tmp_path):
-    with far.running("sh", "-c", STUBBORN) as process:
+    with far.running("--profile", "wide", "sh", "-c", STUBBORN) as process:
         first = pid_in(tmp_path / "pid")
         redis.call("CLIENT", "KILL", "TYPE", "pubsub")  # leads again after a moment
         eventually(lambda: pid_in(tmp_path / "pid") != first)

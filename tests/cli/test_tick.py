@@ -83,7 +83,9 @@ def test_a_killed_run_is_reported_and_repeated_with_retry(place, tmp_path, more,
 
 @pytest.mark.parametrize("line", [["--tick", "1"], ["-n", "--at-least", "60s"]])
 def test_a_dropped_subscription_starts_nothing_twice(redis, place, tmp_path, line):
-    with place.running(*line, "sh", "-c", f"echo >> starts; {FOREVER}") as process:
+    with place.running(
+        "--profile", "wide", *line, "sh", "-c", f"echo >> starts; {FOREVER}"
+    ) as process:
         pid_in(tmp_path / "pid")
         redis.call("client", "kill", "type", "pubsub")
         assert process.wait(LIMIT) == 75

@@ -7,7 +7,12 @@ const { streamRecipe } = require('../support/recipes-0.5.js');
 const { Redis, load } = require('./libraries.js');
 
 const connection = { host: '127.0.0.1', port: Number(process.env.PORT) };
-const election = new Election({ name: 'shop', redis: connection, label: `${process.pid}` });
+const election = new Election({
+  name: 'shop',
+  redis: connection,
+  profile: 'fast',
+  label: `${process.pid}`,
+});
 election.on('error', () => {}).on('warning', ({ message }) => console.log(message));
 const redis = new Redis({ ...connection, lazyConnect: true });
 

@@ -8,7 +8,7 @@ const { load } = require('./libraries.js');
 const { copy, port, name, fenced } = JSON.parse(process.argv[2]);
 const PACE_MS = 5;
 /** Short for many rounds, and kept by a machine that is busy. */
-const TIMING = { heartbeat: 100, timeout: 800 };
+const TIMING = { profile: 'fast', heartbeat: 100, timeout: 800 };
 const say = (...words) => process.stdout.write(`${words.join(' ')}\n`);
 
 const { open, subpath } = load(copy);

@@ -165,7 +165,7 @@ def test_a_server_that_restarts(own_postgres, name):
     with (
         # Long enough that it still leads when the server is back.
         Election(f"{name}-safe", url=own_postgres.url, takeover="safe", timeout=60) as safe,
-        Election(name, url=own_postgres.url, timeout=3) as fast,
+        Election(name, url=own_postgres.url, profile="fast", timeout=3) as fast,
     ):
         with pytest.raises(LeadershipLost) as of_safe, safe.lead(timeout=LIMIT):  # noqa: SIM117
             with pytest.raises(LeadershipLost) as of_fast, fast.lead(timeout=LIMIT) as before:

@@ -17,7 +17,7 @@ from conftest import LASTING, LIMIT, eventually, refused
 
 from interrex import ConfigError, Credentials, Election, InterrexError, Partitions
 
-QUICK = {"heartbeat": 0.05, "timeout": 1}
+QUICK = {"profile": "fast", "heartbeat": 0.05, "timeout": 1}
 
 
 @contextlib.contextmanager

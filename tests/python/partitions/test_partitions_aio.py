@@ -14,7 +14,7 @@ from interrex import ConfigError, Credentials, NotLeaderError, Partitions, aio, 
 from interrex.bullmq import origin, resource_of
 from interrex.metrics import Collector
 
-QUICK = {"heartbeat": 0.05, "timeout": 1}
+QUICK = {"profile": "fast", "heartbeat": 0.05, "timeout": 1}
 
 
 async def until(look):

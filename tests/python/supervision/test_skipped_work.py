@@ -10,8 +10,8 @@ from interrex._member.transport import Transport
 
 def test_a_start_that_does_not_wait_logs_the_outage_and_joins_later(name, own_redis, caplog):
     own_redis.kill()
-    election = Election(name, url=own_redis.url)
-    group = Partitions(f"{name}-group", url=own_redis.url, partitions=1)
+    election = Election(name, url=own_redis.url, profile="fast")
+    group = Partitions(f"{name}-group", url=own_redis.url, profile="fast", partitions=1)
     for member in (election, group):
         member.start(wait=False)
     eventually(lambda: f"{name}: " in caplog.text and f"{name}-group: " in caplog.text)
@@ -26,8 +26,8 @@ def test_a_start_that_does_not_wait_logs_the_outage_and_joins_later(name, own_re
 
 async def test_the_same_under_asyncio(name, own_redis):
     own_redis.kill()
-    election = aio.Election(name, url=own_redis.url)
-    group = aio.Partitions(f"{name}-group", url=own_redis.url, partitions=1)
+    election = aio.Election(name, url=own_redis.url, profile="fast")
+    group = aio.Partitions(f"{name}-group", url=own_redis.url, profile="fast", partitions=1)
     for member in (election, group):
         await member.start(wait=False)
     await asyncio.to_thread(own_redis.restart)
@@ -64,7 +64,7 @@ def test_work_that_is_skipped_after_a_failed_start_is_logged_once(name, caplog):
 
 
 def test_an_outage_is_logged_where_leader_only_is_the_only_call(name, own_redis, caplog):
-    with Election(name, url=own_redis.url) as election:
+    with Election(name, url=own_redis.url, profile="fast") as election:
         work = election.leader_only()(lambda: "done")
         eventually(work)
         own_redis.kill()

@@ -40,7 +40,9 @@ def test_a_distant_preferred_candidate_succeeds_a_leader_that_stops(
         relay.delay_s = 0.025
 
         def join(url, **options):
-            return stack.enter_context(Election(name, url=url, profile="wide", **options))
+            election = Election(name, url=url, profile="wide", **options)
+            election.is_leader()  # an idle member would rank last
+            return stack.enter_context(election)
 
         leader = join(store.url)
         eventually(leader.is_leader)

@@ -17,7 +17,7 @@ def test_the_preferred_candidate_succeeds(name, second, third):
     with Election(name, **options) as leader:
         eventually(leader.is_leader)
         with Election(name, **second, **options) as old, Election(name, **third, **options) as new:
-            assert not old.is_leader() and not new.is_leader()  # so neither is idle
+            assert (old.is_leader(), new.is_leader()) == (False, False)  # so neither is idle
             look_around(old, new, leader, old)
             leader.stop()
             eventually(lambda: old.is_leader() or new.is_leader())

@@ -42,7 +42,7 @@ const jobs =
 /** @type {Record<string, Client>} */
 const OURS = {
   async locks({ url }, work, index) {
-    const election = await join('locks', url, index);
+    const election = await join('locks', url, index, 'steady');
     for (const key of KEYS)
       election.withLock(key, ({ signal }) => work(key, signal), { wait: Infinity }).catch(ignore);
   },

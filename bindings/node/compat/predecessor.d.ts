@@ -16,6 +16,8 @@ export class Standby {
   constructor(election: Election, lookout: Lookout);
   /** Call it before each start of the election. */
   expect(): void;
+  /** Resolves when the first look has ended, or no look is under way. */
+  looked(): Promise<void>;
 }
 
 /** Finds the instances of the package `name` as subscribers of these channels. */

@@ -32,6 +32,7 @@ class Standby {
   /** Consecutive looks that have found nobody. */
   #absences = 0;
   #watching = new AbortController();
+  #onLooked = () => {};
 
   /** @param {Election} election @param {Lookout} lookout */
   constructor(election, lookout) {
@@ -43,12 +44,19 @@ class Standby {
     election.on('connected', (isConnected) => {
       this.#watching.abort();
       if (isConnected) void this.#watch((this.#watching = new AbortController()).signal);
+      else this.#onLooked();
     });
   }
 
   /** Before each start: the election does not lead until it has looked. */
   expect() {
     if (!this.#isForTests) this.#become('unknown');
+  }
+
+  /** Resolves when the first look has ended, or no look is under way. @returns {Promise<void>} */
+  async looked() {
+    if (this.#state !== 'unknown' || !this.#election.connected) return;
+    await new Promise((resolve) => (this.#onLooked = () => resolve(undefined)));
   }
 
   /** @param {AbortSignal} signal */
@@ -100,6 +108,7 @@ class Standby {
     if (state === this.#state) return;
     this.#state = state;
     bar(this.#election, state !== 'clear');
+    this.#onLooked();
   }
 }
 

@@ -138,7 +138,8 @@ export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShut
     election.on('leader', (leader) => {
       if (leader !== null) this.settle();
     });
-    if (this.settings.election.candidate !== false) this.standBy(election);
+    const standby = this.settings.election.candidate !== false ? this.standBy(election) : null;
+    standby?.expect();
     election.start().then(
       () => {
         opening = this.table.open();
@@ -151,17 +152,18 @@ export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShut
       },
     );
     await settled;
+    await standby?.looked(); // until then, it could not succeed a leader that releases
     await opening; // it is under way by now, unless there is trouble
   }
 
-  private standBy(election: Election): void {
-    new Standby(election, {
+  private standBy(election: Election): Standby {
+    return new Standby(election, {
       look: () => this.table.look(),
       // Only the old leader has a row, and its standbys take over at their next attempt.
       graceMs: this.settings.oldPauseMs,
       warn: (message) => this.logger.warn(message),
       onSeen: () => this.settle(),
-    }).expect();
+    });
   }
 
   private open(password: string | undefined): void {

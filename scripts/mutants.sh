@@ -54,6 +54,10 @@ READ_CONFIRMS           -
 RELEASE_AFTER_NO        order               lease  safe ask               5000  0
 DRAIN_SEES_WORK         drain               lease  safe ask               5000  0
 DRAIN_LIMIT             drain               lease  safe ask               5000  0
+MOVE_WAITS              drain               lease  safe ask,prefer        5000  0
+MOVE_LIMIT              -
+MOVE_STOPS              -
+MOVE_NOT_FOR_JOB        -
 REST                    handover            lease  safe ask               5000  0
 REST_ALONE              liveness            lease  safe none              5000  1
 REST_BOUNDED            liveness            quorum fast back,network,steady,clocks 5000 0

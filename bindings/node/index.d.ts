@@ -172,7 +172,10 @@ export type Audience = 'leader' | 'followers' | 'all' | (string & {});
 export interface Leadership {
   readonly term: number;
   readonly token: Token;
-  /** Aborts when leadership is over; its reason is an {@link InterrexError} with a `reason`. */
+  /**
+   * Aborts when leadership is over; its reason is an {@link InterrexError} with a `reason`. In a rebalancing or a
+   * preemption, the aborted work can still publish until it returns, for up to 30 s.
+   */
   readonly signal: AbortSignal;
   /**
    * Aborts when leadership is being given up, at the latest with `signal`: start no new work, and finish what is

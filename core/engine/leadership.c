@@ -6,6 +6,7 @@
  * claim; claims.c does. */
 #include "engine/engine.h"
 #include "engine/eviction.h"
+#include "engine/moves.h"
 
 #include <string.h>
 
@@ -103,14 +104,32 @@ static int64_t rest(const irx_engine *e)
     return keeps_rank ? 0 : irx__rest(e);
 }
 
+void irx__engine_note_moving(irx_engine *e, bool is_moving)
+{
+    e->is_moving = is_moving;
+}
+
+/* A member that becomes ineligible is often about to shut down. */
+static bool is_move(const irx_engine *e)
+{
+    if (e->is_overdue && IRX__LEFT_OUT(MOVE_STOPS)) {
+        return true;
+    }
+    const bool is_stop = e->drain_reason == IRX_REASON_STOPPED;
+    const bool is_rebalanced = is_stop && e->is_moving;
+    const bool is_preempted = !is_stop && e->is_preempted && e->options.candidate;
+    return (is_rebalanced || is_preempted) && IRX__RULE(MOVE_WAITS);
+}
+
 /* Without the release, the others wait for a whole steady lease. An application waits for its stop only
- * within the drain limit, and nobody waits for a lock's. */
+ * within the drain limit, and nobody waits for a lock's or a move's. */
 static int64_t release_limit(const irx_engine *e)
 {
     if (!e->is_steady || IRX__LEFT_OUT(STEADY_RELEASES)) {
         return 0;
     }
-    const bool is_awaited = e->stopping && !e->is_lock && e->drain_until_ns < e->valid_until_ns;
+    const bool is_awaited =
+        e->stopping && !e->is_lock && !e->is_moving && e->drain_until_ns < e->valid_until_ns;
     return is_awaited ? e->drain_until_ns : e->valid_until_ns;
 }
 
@@ -124,6 +143,7 @@ void irx__lead_end(irx_engine *e, irx_reason reason)
     e->role = IRX_ROLE_FOLLOWER;
     e->token = (irx_token){0};
     e->valid_until_ns = 0;
+    e->is_preempted = e->is_overdue = false;
     e->lead_process = (irx_id){0};
     if (IRX__RULE(RELEASE_AFTER_NO)) {
         irx__publish(e);
@@ -248,6 +268,28 @@ void irx__drain_begin(irx_engine *e, irx_reason reason, irx_id successor)
     irx__tell_role(e, IRX_ROLE_LEADER);
 }
 
+/* The next owner would otherwise begin beside work that ignores its abort, and do that work again. */
+static void await_overdue(irx_engine *e)
+{
+    const int64_t until_ns = e->drain_until_ns + IRX_OVERDUE_LIMIT_MS * IRX__MILLISECOND_NS;
+    if (e->now_ns >= until_ns && IRX__RULE(MOVE_LIMIT)) {
+        irx_output *warning = irx__event(e, IRX_WARNING);
+        warning->event.error.code = IRX_ETIMEOUT;
+        warning->event.reason = e->drain_reason;
+        irx__lead_end(e, e->drain_reason);
+        return;
+    }
+    if (!e->is_overdue) {
+        irx__trace(e, "work still runs at the drain limit: aborts it, and keeps the lease");
+        e->is_overdue = true;
+        irx__publish(e);
+        irx__event(e, IRX_OVERDUE)->event.reason = e->drain_reason;
+    }
+    if (e->now_ns < until_ns) {
+        irx__want(e, until_ns);
+    }
+}
+
 /* The count of running work is trusted only if it was read after the draining snapshot was
  * published, that is, in a later step. Then a thread that begins work either sees the snapshot say
  * no, or is counted here. */
@@ -262,10 +304,12 @@ void irx__drain_advance(irx_engine *e)
         irx__lead_end(e, e->drain_reason);
         return;
     }
-    if (e->now_ns >= e->drain_until_ns && counted && IRX__RULE(DRAIN_LIMIT)) {
+    if (e->now_ns < e->drain_until_ns || !counted || IRX__LEFT_OUT(DRAIN_LIMIT)) {
+        irx__want(e, counted ? e->drain_until_ns : e->now_ns);
+    } else if (is_move(e)) {
+        await_overdue(e);
+    } else {
         irx__trace(e, "work still runs at the drain limit");
         irx__lead_end(e, e->drain_reason);
-        return;
     }
-    irx__want(e, counted ? e->drain_until_ns : e->now_ns);
 }

@@ -36,7 +36,7 @@ static bool snapshot_equal(const irx_snapshot *a, const irx_snapshot *b)
     return a->role == b->role && a->token.term == b->token.term &&
            irx_id_equal(a->token.incarnation, b->token.incarnation) &&
            a->valid_until_ns == b->valid_until_ns && a->leader_until_ns == b->leader_until_ns &&
-           a->stalled == b->stalled;
+           a->stalled == b->stalled && a->is_overdue == b->is_overdue;
 }
 
 void irx__publish(irx_engine *e)
@@ -47,6 +47,7 @@ void irx__publish(irx_engine *e)
         .valid_until_ns = irx__leads(e) ? e->valid_until_ns : 0,
         .leader_until_ns = e->role == IRX_ROLE_LEADER ? e->valid_until_ns : 0,
         .stalled = e->stalled,
+        .is_overdue = e->is_overdue,
     };
     assert(irx__leads(e) == (e->token.term != 0));
     if (!snapshot_equal(&snapshot, &e->told_snapshot)) {

@@ -70,6 +70,16 @@ static bool has_struck_since(const irx_engine *e, int64_t at_ns)
            e->input->result->status == IRX_RESULT_OK;
 }
 
+/* A standby asks for the leadership with the highest preference when the leader lacks one of its jobs. It
+ * would miss a tick if the leader waited for overdue work. */
+static bool is_for_job(const irx_engine *e, irx__favourite favourite)
+{
+    const irx_member *row = irx__members_find(e, favourite.session);
+    const irx__preference preference = irx__preference_of(row, e->metas);
+    return preference.priority == IRX_PRIORITY_MAX && preference.preempts &&
+           IRX__RULE(MOVE_NOT_FOR_JOB);
+}
+
 static void consider(irx_engine *e, irx__favourite favourite, int64_t due_ns)
 {
     irx__preemption *p = &e->preemption;
@@ -83,6 +93,7 @@ static void consider(irx_engine *e, irx__favourite favourite, int64_t due_ns)
                                    : "a candidate of higher priority has been stable");
         p->best = favourite;
         p->handed_ns = e->now_ns;
+        e->is_preempted = !is_for_job(e, favourite);
         irx__drain_begin(e, IRX_REASON_TRANSFERRED, favourite.session);
     }
 }

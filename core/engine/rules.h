@@ -52,6 +52,10 @@
     X(RELEASE_AFTER_NO, "the snapshot says no before RELEASE leaves")                              \
     X(DRAIN_SEES_WORK, "a drain ends only on work counted after its snapshot was published")       \
     X(DRAIN_LIMIT, "a drain ends at its limit")                                                    \
+    X(MOVE_WAITS, "but a move then aborts the work, and keeps the lease until it has ended")       \
+    X(MOVE_LIMIT, "for 30 s at most")                                                              \
+    X(MOVE_STOPS, "or until the member stops, or becomes ineligible")                              \
+    X(MOVE_NOT_FOR_JOB, "a takeover for a job is no such move")                                    \
     X(REST, "who resigned does not claim until everybody's next poll has passed")                  \
     X(REST_ALONE, "unless nobody else could lead")                                                 \
     X(REST_BOUNDED, "or the others, though notified, have let a lease pass")                       \
@@ -277,6 +281,7 @@
     X(TICK_OPEN, "also the earlier ones, where runs of a job overlap")                             \
     X(TICK_HEARD, "a member that has stopped leaves that to its successor")                        \
     X(TICK_DEPOSED, "a run that ends after its leadership counts as interrupted")                  \
+    X(TICK_OVERDUE, "so is one that returns after a move has aborted it")                          \
     X(TICK_RETRY, "with retry an interrupted tick is run again")                                   \
     X(TICK_AWAITED, "with retry a tick waits for the run before it")                               \
     X(TICK_TRIES_LIMIT, "a tick whose runners keep dying is recorded as failed")                   \

@@ -234,6 +234,9 @@ struct irx_engine {
     irx_reason drain_reason;
     int64_t drain_until_ns;
     bool drain_published; /* the draining snapshot left in an earlier step */
+    bool is_preempted;    /* this drain is for a candidate of higher priority */
+    bool is_moving;       /* the stop, if one comes, is for rebalancing */
+    bool is_overdue;      /* the drain limit has passed, and the lease is kept for aborted work */
     irx_id successor;
     struct {
         bool pending;

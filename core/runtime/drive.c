@@ -4,6 +4,7 @@
 #include "runtime/drive.h"
 
 #include "base/error.h"
+#include "engine/moves.h"
 #include "os/clock.h"
 #include "runtime/deaths.h"
 #include "runtime/election.h"
@@ -123,6 +124,7 @@ void irx__drive_feed(irx_election *e, irx_input *input)
     input->now_ns = irx__clock_boot_ns();
     irx_outputs *outputs = &e->loop->outputs;
     irx__engine_note_metas(e->engine, e->seat.metas);
+    irx__engine_note_moving(e->engine, atomic_load(&e->is_moving) && !e->closing);
     if (e->class->has_steady) { /* one server, whose epoch all elections share */
         e->hub->observations.has_store_clock = e->class->has_clock && !e->hub->may_roll_back;
         e->hub->observations.may_roll_back = e->hub->may_roll_back;

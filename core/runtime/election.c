@@ -368,14 +368,28 @@ int irx_election_start(irx_election *election)
     return 0;
 }
 
-int irx_election_stop(irx_election *election)
+static int stop(irx_election *e, bool is_move)
 {
-    int failed = irx__enter(election);
+    int failed = irx__enter(e);
     if (failed) {
         return failed;
     }
-    if (want(election, false)) {
-        irx__loop_poke(election->loop, election);
+    const bool ends_move = atomic_exchange(&e->is_moving, is_move) && !is_move;
+    if (ends_move) {
+        atomic_store(&e->wake_asked, true);
+    }
+    if (want(e, false) || ends_move) {
+        irx__loop_poke(e->loop, e);
     }
     return 0;
+}
+
+int irx_election_stop(irx_election *election)
+{
+    return stop(election, false);
+}
+
+int irx_election_move(irx_election *election)
+{
+    return stop(election, true);
 }

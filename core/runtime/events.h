@@ -9,7 +9,7 @@
 #include <pthread.h>
 
 enum {
-    IRX__EVENTS_LIFE = 32, /* started, elected, draining, defeated, stopped */
+    IRX__EVENTS_LIFE = 32, /* started, elected, draining, overdue, defeated, stopped */
     IRX__EVENTS_KIND = 8,  /* of leader, role, members, connected, login, warning, error: of each */
     IRX__EVENTS_SLOTS = IRX__EVENTS_LIFE + 7 * IRX__EVENTS_KIND,
     IRX__EVENTS_FEW = 4,                        /* the slots that irx__events_shrink leaves */
@@ -34,11 +34,11 @@ typedef struct irx__events {
     size_t fresh;
     bool is_shrunk;
     IRX__QUEUE(irx__event_slot);
-    size_t count_of[IRX_ANSWERED + 1];
-    size_t bytes_of[IRX_ANSWERED + 1]; /* of data */
-    uint64_t dropped;                  /* since the queue was made */
-    uint64_t unreported;               /* of these: not told yet */
-    bool overflowing;                  /* one warning until the queue is empty again */
+    size_t count_of[IRX_OVERDUE + 1];
+    size_t bytes_of[IRX_OVERDUE + 1]; /* of data */
+    uint64_t dropped;                 /* since the queue was made */
+    uint64_t unreported;              /* of these: not told yet */
+    bool overflowing;                 /* one warning until the queue is empty again */
     int waiters;
     bool closing;
     irx__wakeup wakeup; /* closed until somebody asks for its descriptor */

@@ -1,7 +1,7 @@
 /* Decides which events are kept when the queue is full. It must never drop half a leadership, nor
  * the outcome of a request: requests are bounded when they are made.
  *
- * The events of a life (started, elected, draining, defeated, stopped) have slots of their own.
+ * The events of a life (started, elected, draining, overdue, defeated, stopped) have slots of their own.
  * When these run out, a leadership that came and went unseen is dropped whole, or else a whole run
  * from started to stopped. Of messages the oldest are dropped, of values all but the newest. Every
  * other kind keeps its newest events. */
@@ -14,7 +14,7 @@
 static bool is_life(irx_event_kind kind)
 {
     return kind == IRX_STARTED || kind == IRX_ELECTED || kind == IRX_DRAINING ||
-           kind == IRX_DEFEATED || kind == IRX_STOPPED;
+           kind == IRX_OVERDUE || kind == IRX_DEFEATED || kind == IRX_STOPPED;
 }
 
 irx__event_slot *irx__events_take_slot(irx__events *events, irx_event_kind kind)
@@ -103,8 +103,8 @@ static void drop_stopped(irx__events *events)
 static void make_room_for_life(irx__events *events)
 {
     size_t life = events->count_of[IRX_STARTED] + events->count_of[IRX_ELECTED] +
-                  events->count_of[IRX_DRAINING] + events->count_of[IRX_DEFEATED] +
-                  events->count_of[IRX_STOPPED];
+                  events->count_of[IRX_DRAINING] + events->count_of[IRX_OVERDUE] +
+                  events->count_of[IRX_DEFEATED] + events->count_of[IRX_STOPPED];
     if (life < IRX__EVENTS_LIFE) {
         return;
     }

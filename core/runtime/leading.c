@@ -97,7 +97,7 @@ static bool answer(irx_election *e, bool draining_too, int64_t need_ms, irx_toke
     int64_t now_ns = irx__clock_boot_ns();
     note_call(e, now_ns);
     int64_t until_ns = draining_too ? view.valid_until_ns : view.leader_until_ns;
-    if (!has_left(until_ns, now_ns, need_ms)) {
+    if (view.is_overdue || !has_left(until_ns, now_ns, need_ms)) {
         note_need(e, need_ms);
         return false;
     }

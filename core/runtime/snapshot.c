@@ -36,6 +36,7 @@ static void write_fields(irx__snapshot *snapshot)
     atomic_store(&snapshot->incarnation_hi, last->token.incarnation.hi);
     atomic_store(&snapshot->incarnation_lo, last->token.incarnation.lo);
     atomic_store(&snapshot->stalled, last->stalled);
+    atomic_store(&snapshot->is_overdue, last->is_overdue);
     atomic_store(&snapshot->sequence, sequence + 2);
 }
 
@@ -85,6 +86,7 @@ irx__view irx__snapshot_read(const irx__snapshot *snapshot)
             .token.term = atomic_load(&snapshot->term),
             .token.incarnation.hi = atomic_load(&snapshot->incarnation_hi),
             .token.incarnation.lo = atomic_load(&snapshot->incarnation_lo),
+            .is_overdue = atomic_load(&snapshot->is_overdue),
         };
         if (!(before & 1) && before == atomic_load(&snapshot->sequence)) {
             return view;

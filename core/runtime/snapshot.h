@@ -17,6 +17,7 @@ typedef struct irx__snapshot {
     _Atomic uint64_t incarnation_hi;
     _Atomic uint64_t incarnation_lo;
     _Atomic bool stalled;
+    _Atomic bool is_overdue;
 
     pthread_mutex_t lock; /* of the writers */
     irx_snapshot last;    /* as the engine said it */
@@ -29,6 +30,7 @@ typedef struct irx__view {
     irx_token token;
     int64_t valid_until_ns;
     int64_t leader_until_ns;
+    bool is_overdue;
 } irx__view;
 
 int irx__snapshot_init(irx__snapshot *snapshot);

@@ -1,7 +1,10 @@
 /* Who claims first, when a leader hands over unasked, and what an ineligible member does. */
 #include "cmocka_all.h"
 #include "driver.h"
+#include "engine/moves.h"
 #include "engine/preference.h"
+
+#include <string.h>
 
 enum {
     TIMEOUT_MS = 1500,
@@ -433,11 +436,102 @@ static void an_idle_member_makes_way_for_a_worker_without_presence(void **state)
     assert_in_range(serve_until(IRX_OP_CLAIM, STABLE_MS), TIMEOUT_MS * 11 / 10, 2 * TIMEOUT_MS);
 }
 
+enum { DRAIN_MS = 5000 };
+
+/* Up to just after the drain limit of a move, during which work runs. */
+static void move_with_work(bool is_preemption)
+{
+    teardown(NULL);
+    setup(NULL);
+    driver_lead(d);
+    d->work = 1;
+    if (is_preemption) {
+        add(60, EAGER);
+        serve_until(IRX_OP_RELEASE, STABLE_MS);
+    } else {
+        irx__engine_note_moving(d->engine, true);
+        driver_do(d, IRX_IN_STOP);
+    }
+    serve_until(IRX_OP_RELEASE, DRAIN_MS - 10);
+    assert_false(d->snapshot.is_overdue);
+    driver_events(d);
+    assert_int_equal(serve_until(IRX_OP_RELEASE, 20), 20);
+    assert_true(d->snapshot.is_overdue);
+    assert_non_null(strstr(driver_events(d), "overdue"));
+}
+
+static void expect_release_at_once(void)
+{
+    driver_do(d, IRX_IN_WAKE);
+    assert_int_equal(serve_until(IRX_OP_RELEASE, 10), 0);
+    assert_false(d->snapshot.is_overdue);
+    assert_null(strstr(driver_events(d), "warning"));
+}
+
+static void a_move_keeps_the_lease_until_overdue_work_ends(void **state)
+{
+    (void)state;
+    for (int is_preemption = 0; is_preemption < 2; is_preemption++) {
+        move_with_work(is_preemption);
+        assert_int_equal(serve_until(IRX_OP_RELEASE, 20000), 20000);
+        assert_true(d->snapshot.valid_until_ns > d->now_ns);
+        d->work = 0;
+        expect_release_at_once();
+    }
+}
+
+static void a_move_gives_up_on_it_after_30_s_with_a_warning(void **state)
+{
+    (void)state;
+    for (int is_preemption = 0; is_preemption < 2; is_preemption++) {
+        move_with_work(is_preemption);
+        assert_in_range(serve_until(IRX_OP_RELEASE, 40000), 29980, 30000);
+        assert_non_null(strstr(driver_events(d), "warning"));
+    }
+}
+
+static void a_stop_or_a_withdrawal_ends_that_wait(void **state)
+{
+    (void)state;
+    move_with_work(true);
+    driver_do(d, IRX_IN_STOP);
+    expect_release_at_once();
+    move_with_work(true);
+    change(PLAIN, false);
+    expect_release_at_once();
+    move_with_work(false);
+    irx__engine_note_moving(d->engine, false);
+    expect_release_at_once();
+}
+
+static void so_does_the_end_of_the_lease(void **state)
+{
+    (void)state;
+    move_with_work(true);
+    driver_advance(d, TIMEOUT_MS);
+    assert_non_null(strstr(driver_events(d), "defeated"));
+    assert_true(d->snapshot.token.term == 0 && !d->snapshot.is_overdue);
+}
+
+static void a_takeover_for_a_job_waits_only_for_the_drain_limit(void **state)
+{
+    (void)state;
+    driver_lead(d);
+    d->work = 1;
+    add(60, (irx__preference){.priority = IRX_PRIORITY_MAX, .preempts = true});
+    expect_handover(60, STABLE_MS + DRAIN_MS);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_move_keeps_the_lease_until_overdue_work_ends),
+        TEST(a_move_gives_up_on_it_after_30_s_with_a_warning),
+        TEST(a_stop_or_a_withdrawal_ends_that_wait),
+        TEST(so_does_the_end_of_the_lease),
+        TEST(a_takeover_for_a_job_waits_only_for_the_drain_limit),
         TEST(a_higher_priority_claims_first),
         TEST(the_newest_claims_first_where_that_is_asked),
         TEST(only_a_preferred_standby_gets_a_head_start),

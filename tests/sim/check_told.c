@@ -59,6 +59,14 @@ static bool has_cause(const sim_world *w, int who, irx_reason reason, int64_t st
     }
 }
 
+/* Until when the member has to wait for its work. */
+static int64_t drain_end(const sim_member *m)
+{
+    const bool is_move = m->is_preempted && !m->told_stop && m->options.candidate;
+    return m->drain_since_ns + m->options.drain_limit_ns +
+           (is_move ? IRX_OVERDUE_LIMIT_MS * SIM_MS : 0);
+}
+
 static void check_defeated(sim_world *w, int who, const irx_output *o, int64_t step_ns)
 {
     sim_member *m = &w->members[who];
@@ -81,8 +89,7 @@ static void check_defeated(sim_world *w, int who, const irx_output *o, int64_t s
         sim_fail(w, SIM_INV_LATE, "member %d loses term %llu (%s) without its cause", who + 1,
                  (unsigned long long)m->led.term, irx_reason_text(reason));
     }
-    int64_t limit_ns = m->drain_since_ns + m->options.drain_limit_ns;
-    if (given_up && m->work > 0 && step_ns < limit_ns) {
+    if (given_up && m->work > 0 && step_ns < drain_end(m)) {
         sim_fail(w, SIM_INV_DRAIN, "member %d gives term %llu up while work runs", who + 1,
                  (unsigned long long)m->led.term);
     }
@@ -274,8 +281,11 @@ void sim_check_step(sim_world *w, int who, const irx_input *input, const irx_out
         m->snapshot.token.term != 0) {
         sim_fail(w, SIM_INV_HOST, "member %d leads though its application is silent", who + 1);
     }
-    if (m->role == IRX_ROLE_DRAINING &&
-        input->now_ns >= m->drain_since_ns + m->options.drain_limit_ns) {
+    const bool is_draining = m->role == IRX_ROLE_DRAINING;
+    const bool is_late = input->now_ns >= m->drain_since_ns + m->options.drain_limit_ns;
+    if (is_draining && input->now_ns >= drain_end(m)) {
         sim_fail(w, SIM_INV_DRAIN, "member %d still drains after its limit", who + 1);
+    } else if (m->snapshot.is_overdue != (is_draining && is_late)) {
+        sim_fail(w, SIM_INV_DRAIN, "member %d does not abort its work at the limit", who + 1);
     }
 }

@@ -213,6 +213,7 @@ void sim_step(sim_world *w, int who, irx_input *input)
     }
     input->pulse_ns = m->silent ? m->pulse_ns : input->now_ns;
     input->work = m->work;
+    m->told_stop = input->kind == IRX_IN_STOP || (m->told_stop && input->kind != IRX_IN_START);
     input->members = m->rows;
     input->member_count = m->row_count;
     w->report->steps++;

@@ -153,6 +153,26 @@ static void a_release_waits_for_a_slow_preferred_candidate_but_not_for_a_frozen_
     }
 }
 
+/* The preemption begins after about 5 s, and its drain limit is 1 s. The invariant `drain` checks when the
+ * leadership ends, with short and endless work, and with each fault during the wait. */
+static void a_preemption_waits_for_overdue_work(void **state)
+{
+    (void)state;
+    static const sim_kind FAULTS[] = {SIM_PUBLISH, SIM_STOP,  SIM_ELIGIBLE, SIM_CUT,
+                                      SIM_PAUSE,   SIM_CRASH, SIM_SILENCE,  SIM_DROP};
+    for (size_t i = 0; i < sizeof FAULTS / sizeof *FAULTS; i++) {
+        for (uint64_t seed = 0; seed < 4; seed++) {
+            sim_plan plan = with_favourite(seed, 60000);
+            plan.stall_limit_ms = 2000;
+            sim_plan_add(&plan, (sim_fault){3000, SIM_WORK, 0, seed < 2 ? 12000 : 50000, 0});
+            sim_plan_add(&plan, (sim_fault){10000, FAULTS[i], 0, 4000, 0});
+            const sim_report report = run(&plan);
+            assert_int_equal(report.faults[SIM_WORK], 1);
+            assert_true(report.preemptions >= 1 && report.elected >= 2);
+        }
+    }
+}
+
 /* Four old members are replaced one by one, the leader first, each after its replacement is up. */
 static void newest_first_makes_a_rolling_deploy_one_handover(void **state)
 {
@@ -272,6 +292,7 @@ int main(void)
         cmocka_unit_test(a_hung_favourite_costs_one_stagger),
         cmocka_unit_test(a_transfer_waits_for_a_slow_successor_but_not_for_a_frozen_one),
         cmocka_unit_test(a_release_waits_for_a_slow_preferred_candidate_but_not_for_a_frozen_one),
+        cmocka_unit_test(a_preemption_waits_for_overdue_work),
         cmocka_unit_test(newest_first_makes_a_rolling_deploy_one_handover),
         cmocka_unit_test(an_idle_leader_hands_over_once_whatever_the_preferences),
         cmocka_unit_test(leadership_stays_where_no_candidate_has_work),

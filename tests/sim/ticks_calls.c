@@ -254,6 +254,20 @@ static void a_run_that_may_have_seen_its_loss_is_run_again(void **state)
     assert_true(has_started(ASK(.tick = 1, .retry = true), 2));
 }
 
+static void an_overdue_run_is_done_only_if_it_cannot_have_seen_its_abort(void **state)
+{
+    (void)state;
+    const request *aware = ASK(.tick = 1, .retry = true);
+    const request *complete = ASK(.job = "b", .tick = 1);
+    f.facts.leads = false;
+    f.facts.is_overdue = true;
+    advance();
+    assert_int_equal(end_request(aware, IRX_JOB_DONE), IRX_ENOTLEADER);
+    assert_true(page_has("'outcome':'interrupted'") && !page_has("'outcome':'done'"));
+    assert_int_equal(complete_request(complete), 0);
+    assert_true(page_has("'outcome':'done'"));
+}
+
 static void a_complete_run_is_done_although_another_leader_gave_it_up(void **state)
 {
     (void)state;
@@ -405,6 +419,7 @@ int run_call_cases(void)
         CASE(a_run_that_completes_after_a_reelection_is_done),
         CASE(a_run_that_completes_before_a_reelection_is_not_run_again),
         CASE(a_run_that_may_have_seen_its_loss_is_run_again),
+        CASE(an_overdue_run_is_done_only_if_it_cannot_have_seen_its_abort),
         CASE(a_complete_run_is_done_although_another_leader_gave_it_up),
         CASE(a_later_tick_waits_two_seconds_for_the_next_attempt),
         CASE(overlapping_runs_keep_the_oldest_open_tick_on_record),

@@ -157,6 +157,7 @@ typedef struct sim_member {
     irx_token led;         /* by its events; term 0: none */
     bool started;
     bool told_draining;
+    bool told_stop;
     irx_role role;
     int64_t drain_since_ns;
     int64_t rest_until_ns;

@@ -3,7 +3,7 @@
 // the core and the core's bytes into values; who may send, and who leads, is the core's to say.
 
 const { argumentError } = require('../common/arguments.js');
-const { WRITE, noteAwareness, progressOfCaller } = require('../supervision/current.js');
+const { HOLDS, WRITE, noteAwareness, progressOfCaller } = require('../supervision/current.js');
 const { InterrexError } = require('../common/error.js');
 const { encode, encodeMeta, decode } = require('../common/json.js');
 
@@ -100,7 +100,8 @@ class Conversation {
       () => encode('value', value),
       (bytes) => {
         const term = leadership?.term ?? 0;
-        if (!leadership || leadership.check()) return this.#handle.publish(bytes, term);
+        if (!leadership || leadership.check() || leadership[HOLDS]?.())
+          return this.#handle.publish(bytes, term);
         noteAwareness();
         const message = `cannot publish: this work was aborted, or its leadership of term ${term} is over`;
         throw new InterrexError(message, 'NOT_LEADER');

@@ -146,7 +146,7 @@ class Election extends NotingEmitter {
         this.#pulse.start(this.#handle);
       },
       stop: () => {
-        this.#handle.stop();
+        this.#handle.stop(within?.isMoving?.());
         if (!within) this.#jobs.shutDown(); // a partition also stops when it moves
         this.#leaderships.givenUp('stopped');
         this.#locks.stop();
@@ -479,6 +479,8 @@ class Election extends NotingEmitter {
         return this.#elected(event.token);
       case 'draining':
         return this.#leaderships.draining(event);
+      case 'overdue':
+        return this.#leaderships.overdue(event);
       case 'defeated':
         return this.#defeated(event);
       case 'leader':

@@ -4,7 +4,7 @@
 
 const { inspect } = require('node:util');
 const { checkNeed } = require('../common/arguments.js');
-const { SOURCE, noteAwareness, progressOfCaller } = require('../supervision/current.js');
+const { HOLDS, SOURCE, noteAwareness, progressOfCaller } = require('../supervision/current.js');
 const { InterrexError } = require('../common/error.js');
 const { show } = require('../common/show.js');
 const { Flag, LazyController, onAbort } = require('../common/signals.js');
@@ -101,7 +101,13 @@ class Leadership {
   /** Milliseconds left; 0 once it is over, Infinity where no deadline is needed. */
   remaining() {
     const { token, remainingMs } = this.#handle.status();
-    return token !== null && sameToken(token, this.token) ? remainingMs : 0;
+    return token !== null && sameToken(token, this.token) && this.check() ? remainingMs : 0;
+  }
+
+  [HOLDS]() {
+    if (this.#handle instanceof Scope) return this.#handle.holds();
+    const { token } = this.#handle.status();
+    return token !== null && sameToken(token, this.token);
   }
 
   publish(value) {
@@ -180,6 +186,7 @@ class Scope {
   #draining;
   #cancelDrain;
   #cancelEnd;
+  #isRevoked = false;
 
   /** `whole` is a Leadership, or has its signals and check(), and one as `within`. @param {any} Controller - like Flag */
   constructor(whole, onProgress, Controller = Flag, token = whole.token) {
@@ -202,7 +209,12 @@ class Scope {
     return { token: whole.token, remainingMs: this.#over.aborted ? 0 : whole.remaining() };
   }
 
+  holds() {
+    return !this.#isRevoked && this.#whole[HOLDS]?.();
+  }
+
   abort(reason) {
+    this.#isRevoked = true;
     this.#cancelDrain();
     this.#cancelEnd();
     this.#draining.abort(reason);

@@ -63,6 +63,10 @@ class Leaderships {
     if (this.#current?.is(token)) this.#current.drain(reason);
   }
 
+  overdue({ token, reason }) {
+    if (this.#current?.is(token)) this.#current.end(reason);
+  }
+
   defeated({ reason }) {
     this.#current?.end(reason);
     this.#current = null;
@@ -78,7 +82,7 @@ class Leaderships {
   // The event that says so waits already, unless the deadline passed a moment ago.
   #whyOver(token) {
     const end = this.#events.find(
-      (event) => event.kind === 'defeated' && sameToken(event.token, token),
+      (event) => ['overdue', 'defeated'].includes(event.kind) && sameToken(event.token, token),
     );
     return end?.reason ?? (this.#handle.status().connected ? 'expired' : 'cut-off');
   }

@@ -94,6 +94,11 @@ class Keys {
     for (const runner of this.#runners.keys()) this.#assign(runner, index, leadership);
   }
 
+  /** @param {number} index @param {Leadership} leadership */
+  revoked(index, leadership) {
+    for (const runner of this.#runners.keys()) runner.revoked(index, leadership);
+  }
+
   async refreshAll() {
     await Promise.all([this.#group.election.send('all', REFRESH), this.#refresh()]);
   }

@@ -2,6 +2,7 @@
 // A key under one leadership of its partition, until it is removed. To the supervisor it is a leadership.
 
 const { Flag } = require('../common/signals.js');
+const { HOLDS } = require('../supervision/current.js');
 
 /** @import { Leadership } from '../index.js' */
 /** @import { Work } from '../supervision/work.js' */
@@ -25,6 +26,7 @@ class Run {
   held = null;
   /** @type {NodeJS.Timeout | undefined} The limit on its start, on those calls, or on its drain. */
   #timer;
+  #hasEnded = false;
 
   /** @param {Leadership} within - the partition's @param {Work} work */
   constructor(within, work) {
@@ -38,6 +40,11 @@ class Run {
 
   check(needMs = 0) {
     return !this.signal.aborted && this.within.check(needMs);
+  }
+
+  /** @returns {boolean} */
+  [HOLDS]() {
+    return !this.#hasEnded && Reflect.get(this.within, HOLDS).call(this.within);
   }
 
   /** @param {number} ms @param {() => void} callback */
@@ -57,10 +64,16 @@ class Run {
   }
 
   /** @param {Error | null} reason */
-  end(reason) {
+  abort(reason) {
     this.clearTimer();
     this.draining.abort(reason);
     this.signal.abort(reason);
+  }
+
+  /** @param {Error | null} reason */
+  end(reason) {
+    this.#hasEnded = true;
+    this.abort(reason);
     this.release();
   }
 }

@@ -8,6 +8,7 @@ const { abortedOr, onAbort } = require('../common/signals.js');
 const { Waiters } = require('../election/waiters.js');
 const { Listing } = require('./listing.js');
 const { Pacer } = require('./pacer.js');
+const { isRevoked } = require('../supervision/current.js');
 const { KeyTask } = require('./task.js');
 
 /** @import { Leadership } from '../index.js' */
@@ -105,7 +106,10 @@ class KeyRunner {
     const shard = this.#shardAt(index);
     const assignment = { leadership, work, isReconciled: false };
     shard.assignment = assignment;
-    onAbort(leadership.signal, () => shard.tasks.forEach((task) => task.lost(leadership)));
+    onAbort(leadership.signal, () => {
+      const isAwaited = !isRevoked(leadership);
+      shard.tasks.forEach((task) => task.lost(leadership, isAwaited));
+    });
     onAbort(leadership.draining, () => {
       if (shard.assignment === assignment) shard.assignment = null;
       OpenCalls.of(leadership).after(
@@ -119,6 +123,11 @@ class KeyRunner {
     };
     const timer = setTimeout(useLast, FRESH_MS).unref();
     void this.refresh().then(useLast);
+  }
+
+  /** No later drain waits for a task that has outlasted a move. @param {number} index @param {Leadership} leadership */
+  revoked(index, leadership) {
+    this.#shards.get(index)?.tasks.forEach((task) => task.lost(leadership, false));
   }
 
   /** The key's task, if it is to run here. @param {number} index @param {string} text */

@@ -95,12 +95,13 @@ class KeyTask {
     else run.after(CALLS_SHARE * this.#host.policy.drainLimit, () => this.#drain(run));
   }
 
-  /** @param {Leadership} whole - has ended */
-  lost(whole) {
+  /** @param {Leadership} whole - was aborted @param {boolean} isAwaited - a move waits for the task to return */
+  lost(whole, isAwaited) {
     for (const run of [this.#called, this.#run]) {
       if (run?.within !== whole) continue;
       if (!run.reason) this.#unwant(run, whole.signal.reason);
-      this.#end(run, whole.signal.reason);
+      if (isAwaited && run === this.#called) run.abort(whole.signal.reason);
+      else this.#end(run, whole.signal.reason);
     }
   }
 
@@ -284,6 +285,8 @@ class KeyTask {
     if (run.draining.aborted) return;
     run.draining.abort(run.reason);
     if (this.#called !== run) this.#end(run, run.reason);
+    // The core limits the drain of a whole partition.
+    else if (run.within.draining.aborted) run.clearTimer();
     else run.after(this.#host.policy.drainLimit, () => this.#end(run, run.reason));
   }
 

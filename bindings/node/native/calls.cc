@@ -42,9 +42,11 @@ Napi::Value Handle::Start(const Napi::CallbackInfo &info)
     return Answer(env, code);
 }
 
+// stop(isMove)
 Napi::Value Handle::Stop(const Napi::CallbackInfo &info)
 {
-    int code = election_ == nullptr ? IRX_OK : irx_election_stop(election_);
+    const auto stop = info[0].ToBoolean() ? irx_election_move : irx_election_stop;
+    int code = election_ == nullptr ? IRX_OK : stop(election_);
     stopping_ = running_ && code == IRX_OK;
     KeepLoop(info.Env());
     return Answer(info.Env(), code);

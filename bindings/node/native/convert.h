@@ -166,6 +166,7 @@ inline Napi::Object Event(Napi::Env env, const Napi::FunctionReference &make_err
     switch (event.kind) {
     case IRX_ELECTED: object.Set("token", Token(env, event.token)); break;
     case IRX_DRAINING:
+    case IRX_OVERDUE:
     case IRX_DEFEATED:
         object.Set("token", Token(env, event.token));
         object.Set("reason", Napi::String::New(env, irx_reason_text(event.reason)));

@@ -97,9 +97,9 @@ export class Partitions<Partition extends number | string = number, Value = Json
 
   /**
    * Calls `handler` as leader work for each partition that this member owns, and again at each new assignment. It must
-   * return when `leadership.draining` aborts; a handover waits for that, up to `drainLimit`. If it throws, `error` is
-   * emitted and it is called again after a delay that doubles from 100 ms to 30 s. After three failures in a row, the
-   * partition is offered to other members.
+   * return when `leadership.draining` aborts; a stop waits for that up to `drainLimit`, and rebalancing 30 s longer.
+   * If it throws, `error` is emitted and it is called again after a delay that doubles from 100 ms to 30 s. After
+   * three failures in a row, the partition is offered to other members.
    *
    * Resolves after `stop()`, once every handler has returned or was given up. Rejects with the code `STOPPED` if the
    * group is not started, or with the error that ended the group.

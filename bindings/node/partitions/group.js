@@ -14,7 +14,7 @@ const { stopped } = require('../election/life.js');
 const { shape } = require('../election/options.js');
 const { begins, over } = require('../election/process.js');
 const { Pulse } = require('../election/pulse.js');
-const { asNumber, asText } = require('../common/settings.js');
+const { asBoolean, asNumber, asText } = require('../common/settings.js');
 const { show } = require('../common/show.js');
 const { shown } = require('../common/values.js');
 const { deferred } = require('../election/waiters.js');
@@ -208,7 +208,7 @@ class Partitions extends EventEmitter {
   /** @param {boolean} isEligible */
   setEligible(isEligible) {
     const written = this.#election.setEligible(isEligible);
-    this.#follow();
+    this.#follow(this.#session !== null && asBoolean(isEligible) !== false);
     const done = Promise.all([written, this.#drained()]).then(() => {});
     // As for an election, only a programming error may become an unhandled rejection.
     written.catch((error) => {
@@ -369,11 +369,13 @@ class Partitions extends EventEmitter {
     });
   }
 
-  #follow() {
+  #follow(rebalances = this.#session !== null) {
     /** @type {Set<number>} */
     const share = new Set(this.#session === null ? [] : this.#handle.share());
-    for (const [index, slot] of this.#slots)
-      if (slot.isWanted && !share.has(index)) void this.#release(index, slot);
+    for (const [index, slot] of this.#slots) {
+      if (!rebalances) slot.hurry();
+      if (slot.isWanted && !share.has(index)) void this.#release(index, slot, rebalances);
+    }
     for (const index of share) {
       try {
         this.#slotAt(index).join();
@@ -386,9 +388,9 @@ class Partitions extends EventEmitter {
     }
   }
 
-  /** @param {number} index @param {Slot} slot */
-  async #release(index, slot) {
-    await slot.leave();
+  /** @param {number} index @param {Slot} slot @param {boolean} isMove */
+  async #release(index, slot, isMove) {
+    await slot.leave(isMove);
     if (slot.isWanted || slot.leaving || slot.isObserved || this.#slots.get(index) !== slot) return;
     this.#slots.delete(index);
     if (this.#lent.get(index)?.deref() !== slot) slot.handle.close();
@@ -413,12 +415,19 @@ class Partitions extends EventEmitter {
     if (pairs.includes('start_timeout_ms')) pairs.push('start_timeout_ms', '0');
     const source = `${this.#source}/${index}`;
     const onEnd = () => void (slot.isWanted && this.#handle.noteEnded(index));
+    const isMoving = () => slot.isMoving;
     /** @type {Slot} */
     const slot = new Slot(partition, {
       election: this.#election,
       options: this.#options,
       Handle: this.#PartitionHandle,
-      within: { shaped: { ...this.#shaped, name, pairs }, pulse: this.#pulse, source, onEnd },
+      within: {
+        shaped: { ...this.#shaped, name, pairs },
+        pulse: this.#pulse,
+        source,
+        onEnd,
+        isMoving,
+      },
       isRunning: () => this.#session !== null,
       keep: (observed) => this.#slots.set(index, observed),
       kept: this.#shaped.mayLead ? this.#kept : null,
@@ -435,6 +444,7 @@ class Partitions extends EventEmitter {
         this.emit('assigned', { partition, leadership });
       })
       .on('defeated', (/** @type {Defeat} */ { term, reason }) => {
+        if (slot.leadership) this.#keys.revoked(index, slot.leadership);
         slot.leadership = null;
         this.#handle.noteOwned(index, false);
         this.emit('revoked', { partition, term, reason });

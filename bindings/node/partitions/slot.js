@@ -93,6 +93,8 @@ class Slot {
   /** The application has listened to the election or waited for it, perhaps without keeping a reference. */
   isObserved = false;
   isWanted = false;
+  /** It last left for rebalancing, which waits for aborted work. */
+  isMoving = false;
   /** @type {Leadership | null} Between `assigned` and `revoked`. */
   leadership = null;
   /** @type {Promise<void> | null} */
@@ -121,14 +123,21 @@ class Slot {
     this.#waiters.resolve();
   }
 
-  /** Drains, and resolves when the election has stopped. */
-  leave() {
+  /** Drains, and resolves when the election has stopped. @param {boolean} isMove */
+  leave(isMove) {
     this.isWanted = false;
+    this.isMoving = isMove;
     const leaving = Election.prototype.stop.call(this.election).finally(() => {
       if (this.leaving === leaving) this.leaving = null;
     });
     this.leaving = leaving;
     return leaving;
+  }
+
+  /** A move that is under way waits no longer than a stop would. */
+  hurry() {
+    if (this.isMoving && this.leaving) this.handle.stop();
+    this.isMoving = false;
   }
 
   observe() {

@@ -9,6 +9,7 @@ const {
   WRITE,
   noteAwareness,
   progressOfCaller,
+  isRevoked,
   writerOf,
 } = require('../supervision/current.js');
 const { InterrexError, configError, tell } = require('../common/error.js');
@@ -112,7 +113,7 @@ class Gate {
   /** `leadership` is the one that the add has to belong to, if any. */
   #token(leadership = this.#writer()) {
     const { token } = this.#election;
-    const isCurrent = () => sameToken(token, leadership.token) && !leadership.signal?.aborted;
+    const isCurrent = () => sameToken(token, leadership.token) && !isRevoked(leadership);
     if (token !== null && (!leadership || isCurrent())) return token;
     noteAwareness();
     const story = leadership

@@ -20,6 +20,8 @@ const { AsyncLocalStorage } = require('node:async_hooks');
 
 /** On an election and on each of its leaderships: the same string. A partition's does not change when it is reopened. */
 const SOURCE = Symbol.for('interrex.source');
+/** On a leadership: a method that says whether it may write. A move allows that to work that it has aborted. */
+const HOLDS = Symbol.for('interrex.holds');
 /** The cause of progress that the application has not reported itself: a publish or a fenced add. */
 const WRITE = Symbol.for('interrex.write');
 /** On the copy of a token that a job's run is given: its RunMark. */
@@ -63,6 +65,11 @@ function progressOfCaller() {
   return (cause) => frames.forEach((frame) => frame.onProgress?.(cause));
 }
 
+/** Whether it was aborted, and may write no more. @param {Leadership} leadership @returns {boolean} */
+function isRevoked(leadership) {
+  return leadership.signal?.aborted && !Reflect.get(leadership, HOLDS)?.call(leadership);
+}
+
 /**
  * The leadership to which the caller's write to an election belongs: `given`, or else that of the innermost work of that
  * election. Undefined outside such work.
@@ -77,7 +84,7 @@ function writerOf(source, given) {
   for (const leadership of [given, ...around]) runOf(leadership?.token);
   const writer = given ?? around.at(0);
   // A call that its supervisor has aborted must not write through tryLead(), which still has the same term.
-  return around.find(({ term, signal }) => term === writer?.term && signal.aborted) ?? writer;
+  return around.find((it) => it.term === writer?.term && isRevoked(it)) ?? writer;
 }
 
 /** Calls `fn` as no part of the caller's work. @param {() => void} fn */
@@ -184,6 +191,7 @@ function enter(work, fn, onProgress) {
 }
 
 module.exports = {
+  HOLDS,
   RUN,
   SOURCE,
   WRITE,
@@ -191,6 +199,7 @@ module.exports = {
   enter,
   frameOf,
   heldLocks,
+  isRevoked,
   noteAwareness,
   openFrames,
   outsideWork,

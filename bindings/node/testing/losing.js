@@ -88,6 +88,16 @@ class LosingHandle extends Handle {
     return this.#loss === null && super.check(...leadership);
   }
 
+  /** Never as a move, so that no test waits beyond the drain limit for a partition that it revokes. */
+  stop() {
+    super.stop();
+  }
+
+  status() {
+    const status = super.status();
+    return this.#loss === null ? status : { ...status, token: null };
+  }
+
   /** @returns {any} */
   nextEvent() {
     const event = super.nextEvent();

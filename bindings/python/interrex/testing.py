@@ -87,6 +87,10 @@ class _Handle:
     def __getattr__(self, name: str) -> Any:
         return getattr(self._handle, name)
 
+    def move(self) -> None:
+        """Stop, so that no test waits beyond the drain limit for a partition that it revokes."""
+        self._handle.stop()
+
     def work_declare(self, name: str, has_work: bool) -> None:
         """Declare nothing: the rival stands for the same program, so it lacks no work."""
 

@@ -27,14 +27,29 @@ static void look(void *runner, irx__set *leads)
     }
 }
 
+static bool is_eligible(irx_election *e)
+{
+    pthread_mutex_lock(&e->lock);
+    const bool is_asked = e->asked.is_eligible;
+    pthread_mutex_unlock(&e->lock);
+    return is_asked;
+}
+
 static void follow(void *runner, const irx__set *share)
 {
     irx_partitions *group = runner;
     pthread_mutex_lock(&group->lock);
+    const bool rebalances = group->is_wanted && is_eligible(group->elections[group->count]);
     for (size_t p = 0; p < group->count; p++) {
         const bool runs = group->is_wanted && irx__set_has(share, p);
+        if (runs) {
+            irx_election_start(group->elections[p]);
+        } else if (!rebalances) {
+            irx_election_stop(group->elections[p]);
+        } else if (irx__set_has(&group->started, p)) {
+            irx_election_move(group->elections[p]);
+        }
         irx__set_put(&group->started, p, runs);
-        (runs ? irx_election_start : irx_election_stop)(group->elections[p]);
     }
     pthread_mutex_unlock(&group->lock);
 }

@@ -6,7 +6,8 @@ irx_job_outcome irx__end_outcome(const irx__run *run, irx_job_outcome outcome, b
                                  const irx__tick_facts *facts, bool *is_exempt)
 {
     /* A function that returns after a loss, or fails during a handover, most likely reacts to it. */
-    const bool holds = facts->holds && facts->token.term == run->start.token.term;
+    const bool holds = facts->holds && facts->token.term == run->start.token.term &&
+                       !(facts->is_overdue && IRX__RULE(TICK_OVERDUE));
     const bool is_lost = !holds && !(is_complete && IRX__RULE(TICK_FINISHED));
     const bool is_over = is_lost || (outcome != IRX_JOB_DONE && !facts->leads);
     const bool has_begun = run->state == IRX__RUN_RUNNING;

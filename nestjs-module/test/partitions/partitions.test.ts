@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { BullModule, Processor, WorkerHost } from '@nestjs/bullmq';
 import { Injectable, Module, type ModuleMetadata } from '@nestjs/common';
 import { LazyModuleLoader, NestFactory } from '@nestjs/core';
@@ -71,6 +72,36 @@ class Importer {
 
 describe('a group of partitions', () => {
   afterEach(closeAll);
+
+  it('moves a partition only when a method that outlasts its abort has returned', async () => {
+    let finish = () => {};
+    const finished = new Promise<void>((resolve) => (finish = resolve));
+    const begun: Leadership[] = [];
+    @Injectable()
+    class Slow {
+      @WhileOwner('imports')
+      async consume(_: number, leadership: Leadership) {
+        begun.push(leadership);
+        await once(leadership.signal, 'abort');
+        await finished;
+        await leadership.publish(7).catch(() => {}); // refused at the shutdown
+      }
+    }
+    const imports = [LeaderElectionModule.forPartitions({ name: 'imports', partitions: 2 })];
+    const root = { name: 'root', namespace: uniqueName(), drainLimit: 20, ...FAST };
+    await bootWith(root, { imports, providers: [Slow] });
+    await until('both have begun', () => begun.length === 2);
+    const again = [LeaderElectionModule.forPartitions({ name: 'imports', partitions: 2 })];
+    const { running } = (await bootWith(root, { imports: again, providers: [Importer] })).get(
+      Importer,
+    );
+    await until('one is aborted', () => begun.some(({ signal }) => signal.aborted));
+    await sleep(200);
+    assert.equal(running.size, 0);
+    finish();
+    await until('it has moved', () => running.size === 1);
+    assert.deepEqual([...running.values()], [7]);
+  });
 
   it('spreads a method over instances, and drains before the application shuts down', async () => {
     const namespace = uniqueName();

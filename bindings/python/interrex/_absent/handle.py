@@ -84,6 +84,9 @@ class StandIn(Calling):
             if self._place.leader is None and self._is_eligible:
                 self._win()
 
+    def move(self) -> None:
+        self.stop()
+
     def stop(self) -> None:
         with self._lock:
             if self._role == "stopped":

@@ -207,7 +207,7 @@ class Runner:
             self._draining.add(shard)
             self._drain(shard)
         for shard in [it for it in self._draining if it.index == index]:
-            if shard.election._life.is_over(shard.token):
+            if not shard.election._life.holds(shard.token):
                 self._abort(shard)
         if election and token and index not in self.shards:
             new = self.shards[index] = Shard(index, election, Token(*token))

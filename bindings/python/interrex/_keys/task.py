@@ -329,7 +329,8 @@ class KeyTask(ElectionHost[W]):
             return
         self.is_draining = True
         if self._runner.spawned.get(self._text) is self:
-            self._after(self._runner.policy.drain_limit, self.end)
+            # The core limits the drain of a whole partition.
+            self._after(None if super().is_ending() else self._runner.policy.drain_limit, self.end)
             self.bell.ring()
         else:
             self.end()

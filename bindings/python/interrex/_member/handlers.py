@@ -126,12 +126,13 @@ class Handlers:
         self._open.pop(call.ticket, None)
         call.on_abort = call.work = None
 
-    def leadership_over(self, life: Life, token: Token) -> None:
-        """Abort the calls that run under it, and let no later drain wait for them."""
+    def leadership_over(self, life: Life, token: Token, *, is_awaited: bool = False) -> None:
+        """Abort the calls that run under it. Only a move goes on waiting for them."""
         for call in self._open.copy().values():
             work = call.work
             if work and work._life is life and work.leadership and work.leadership._token == token:
-                call.release()
+                if not is_awaited:
+                    call.release()
                 call.abort(error_for("NOT_LEADER", "the leadership of this call is over"))
 
     def release_all(self) -> None:

@@ -103,11 +103,11 @@ class Life:
             self.queues.forget()
             termination.note_started(self)
 
-    def ask_to_stop(self) -> None:
+    def ask_to_stop(self, *, is_move: bool = False) -> None:
         self.stops += 1
         if self.phase in ("starting", "started"):
             self.phase = "stopping"
-        self.handle.stop()
+        (self.handle.move if is_move else self.handle.stop)()
 
     def unrestored(self) -> Persister | None:
         """Return the persister whose state a start has yet to restore."""
@@ -124,6 +124,9 @@ class Life:
             return None
         if raw[0] in ("call", "aborted"):
             self.handlers.apply(raw)
+            return None
+        if raw[0] == "overdue":
+            self._note_overdue(raw)
             return None
         if raw[0] == "login":
             self.wants_login = True
@@ -159,6 +162,15 @@ class Life:
         for observe in self.observers:
             observe(event)
         return event
+
+    def _note_overdue(self, raw: RawEvent) -> None:
+        """Abort the work that a move waits for. To that work, the leadership is over."""
+        event = self.conversation.event(raw)
+        assert isinstance(event, Event) and event.token and event.reason
+        self.defeats[event.token] = (event.reason, None)
+        group = self.group_election()
+        for life in (self,) if group is None else (self, group._life):
+            life.handlers.leadership_over(self, event.token, is_awaited=True)
 
     def log(self, told: Event | Foreign | None) -> None:
         """Log what `apply` returned. Hold no lock here."""
@@ -274,6 +286,13 @@ class Life:
 
     def is_over(self, token: Token) -> bool:
         return self.token_in_force() != token
+
+    def holds(self, token: Token) -> bool:
+        """Whether it has that lease, which a move keeps for work whose leadership is over."""
+        try:
+            return self.status().token == token
+        except InterrexError:  # closed, or the child of a fork
+            return False
 
     def token_in_force(self) -> Token | None:
         """Return the token of a leadership that is in force, draining included."""

@@ -39,8 +39,8 @@ class Waiting(Protocol):
     def start_now(self) -> None:
         """Start a partition's election, without waiting."""
 
-    def ask_to_stop(self) -> None:
-        """Begin to stop, without waiting."""
+    def ask_to_stop(self, *, is_move: bool = False) -> None:
+        """Begin to stop, without waiting. A move keeps the lease for aborted work."""
 
     def until_over(self, token: Token | None) -> Any:
         """Wait for the end of a leadership; a task awaits the result."""

@@ -155,8 +155,8 @@ class Tasks:
         self.attach()
         self.life.start()
 
-    def ask_to_stop(self) -> None:
-        self.life.ask_to_stop()
+    def ask_to_stop(self, *, is_move: bool = False) -> None:
+        self.life.ask_to_stop(is_move=is_move)
 
     def ask(self, request: Request) -> Pending:
         """Begin a request. Any thread may, while the election is started."""
@@ -298,11 +298,11 @@ class Tasks:
             while self._taken or self.life.handle.take(0, self._taken):
                 with self._asking:
                     event = self.life.apply(self._taken[0])
-                self._taken.popleft()
+                kind, token, *_ = self._taken.popleft()
                 self.life.log(event)
-                if isinstance(event, Event) and event.kind == "defeated" and event.token:
+                if kind in ("overdue", "defeated") and token:
                     for body in list(self.bodies):
-                        body.leadership_over(event.token)
+                        body.leadership_over(Token(*token))
                 elif isinstance(event, Event) and event.kind == "warning":  # one follows each abort
                     for body in list(self.bodies):
                         body.cancel_if_aborted()

@@ -155,9 +155,9 @@ class Threads:
             self.life.queues.put(event, 0)
             self.wake()
 
-    def ask_to_stop(self) -> None:
+    def ask_to_stop(self, *, is_move: bool = False) -> None:
         with self.lock:
-            self.life.ask_to_stop()
+            self.life.ask_to_stop(is_move=is_move)
 
     def until_over(self, token: Token | None) -> None:
         """Wait for the end of a leadership, but never inside what has to end first."""

@@ -302,6 +302,7 @@ static PyObject *handle_event_fd(irx_election *election)
 #define PLAIN_METHODS(_)                                                                           \
     _(start, answer(irx_election_start(election)))                                                 \
     _(stop, answer(irx_election_stop(election)))                                                   \
+    _(move, answer(irx_election_move(election)))                                                   \
     _(resign, answer(irx_election_resign(election)))                                               \
     _(resign_after_jobs, answer(irx_election_resign_after_jobs(election)))                         \
     _(refresh_members, ticket_of(election, irx_election_refresh_members))                          \

@@ -133,18 +133,18 @@ class Group(Generic[E]):
             election._wait.ask_to_stop()
         self.ring()
 
-    def follow_now(self) -> None:
+    def follow_now(self, *, rebalances: bool = True) -> None:
         """Apply a share that the application has just changed."""
         with self.lock:
-            self._follow()
+            self._follow(rebalances=rebalances)
         self.ring()
 
-    def followed(self, request: Request) -> Request:
+    def followed(self, request: Request, *, is_eligible: bool) -> Request:
         """Return a request that changes the share, and applies it at once."""
 
         def ask() -> int:
             ticket = request.ask()
-            self.follow_now()
+            self.follow_now(rebalances=is_eligible)
             return ticket
 
         return request._replace(ask=ask)
@@ -300,14 +300,17 @@ class Group(Generic[E]):
         if event.kind == "defeated" and event.token and (election := self.elections.get(index)):
             self.own._life.handlers.leadership_over(election._life, event.token)
 
-    def _follow(self) -> None:
+    def _follow(self, *, rebalances: bool = True) -> None:
+        rebalances = rebalances and self.is_running()
         wanted = set(self.share()) if self.is_running() else set()
         for index, election in self.elections.copy().items():
             life = election._life
             if index in wanted:
                 continue
             if life.phase in ("starting", "started"):
-                election._wait.ask_to_stop()
+                election._wait.ask_to_stop(is_move=rebalances)
+            elif life.phase == "stopping" and not rebalances:
+                life.handle.stop()  # it may be moving
             elif life.phase == "stopped":
                 del self.elections[index]
         for index in sorted(wanted):

@@ -126,7 +126,7 @@ class TaskPartitions(BasePartitions[E]):
         """With False, give up all partitions but remain a member; return once they have drained."""
         self._bind()
         request = self._wait.life.conversation.set_eligible(eligible)
-        await self._wait.request(self._group.followed(request), timeout)
+        await self._wait.request(self._group.followed(request, is_eligible=eligible), timeout)
         if not eligible:
             await self._until_ended(self._drained())
 

@@ -154,7 +154,7 @@ class Partitions(BasePartitions[Election]):
         """With False, give up all partitions but remain a member; return once they have drained."""
         option_values.check_timeout(timeout)
         pending = self._wait.ask(self._wait.life.conversation.set_eligible(eligible))
-        self._wait.amidst(self._group.follow_now)
+        self._wait.amidst(lambda: self._group.follow_now(rebalances=eligible))
         self._wait.until(lambda: pending.settled, timeout)
         pending.answer(timeout)
         if not eligible:

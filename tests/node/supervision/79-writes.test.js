@@ -4,7 +4,7 @@
 const assert = require('node:assert/strict');
 const { describe, it } = require('node:test');
 const { TestElection } = require('interrex/testing');
-const { freshName, leading, until } = require('../support/elections.js');
+const { freshName, leading, started, until } = require('../support/elections.js');
 const { drained, joined } = require('../support/groups.js');
 const { onMedium } = require('../support/media.js');
 const { load } = require('../queues/libraries.js');
@@ -147,8 +147,8 @@ describe('publish', { concurrency: true }, () => {
 });
 
 onMedium('redis', (redis) => {
-  async function producer(t) {
-    const election = await leading(t, place({ url: redis.url }));
+  async function producer(t, options = place({ url: redis.url })) {
+    const election = await leading(t, options);
     const connection = { host: '127.0.0.1', port: redis.server.port };
     const queue = election.fence(load('bullmq-6').open(freshName('queue'), connection));
     t.after(() => queue.close());
@@ -168,6 +168,17 @@ onMedium('redis', (redis) => {
         outcomes.push(await lateWrite(begin, () => leadAgain(election), write));
     assert.deepEqual(outcomes, ['NOT_LEADER', 'NOT_LEADER', 'written', 'written']);
     assert.equal(await queue.getWaitingCount(), 2);
+  });
+
+  it('a fenced add succeeds in work that a preemption has aborted and waits for', async (t) => {
+    const at = place({ url: redis.url, profile: 'fast', heartbeat: 100, timeout: 1500 });
+    const { election, queue } = await producer(t, at);
+    await election.tryLead(async ({ signal }) => {
+      await started(t, { ...at, priority: 1, preempt: true });
+      await until(() => signal.aborted, 'it is aborted');
+      await queue.add('event', {});
+    });
+    assert.equal(await queue.getWaitingCount(), 1);
   });
 
   it('publishes and fenced adds count as progress, and are refused once the call is aborted', async (t) => {

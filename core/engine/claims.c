@@ -254,9 +254,26 @@ static bool strike_is_due(const irx_engine *e)
     return e->now_ns >= e->strike_at_ns && !e->options.kernel && !spares && !irx__spares_waiters(e);
 }
 
+/* The standbys would take the step for time that has passed. This makes them read. */
+static void announce_step(irx_engine *e)
+{
+    e->told_step_ns = e->observations->stepped_ns;
+    irx__output(e, IRX_OUT_SEND)->message = (irx_message){
+        .kind = IRX_MESSAGE_BEAT,
+        .from = e->session,
+        .presence = irx_presence_digest(e->process),
+        .token = e->token,
+        .beat = e->record.beat,
+        .hold_ns = e->record.hold_ns,
+    };
+}
+
 void irx__leader_advance(irx_engine *e)
 {
     irx__voters_advance(e);
+    if (irx__has_step_to_announce(e)) {
+        announce_step(e);
+    }
     if (e->now_ns < e->retry_at_ns) {
         irx__want(e, e->retry_at_ns);
         return;

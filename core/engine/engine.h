@@ -55,6 +55,10 @@ int64_t irx__hold_end(const irx_engine *e);
 int64_t irx__lost_lease_end(const irx_engine *e);
 /* The beat to write. */
 uint64_t irx__stamped_beat(const irx_engine *e, uint64_t least);
+/* The latest time of the renewal with this beat, by the known record of the same term; 0: unknown. */
+int64_t irx__renewal_time(const irx_engine *e, uint64_t beat);
+/* Of a leader: do its standbys need to hear that its clock has stepped forward? */
+bool irx__has_step_to_announce(const irx_engine *e);
 /* When to ask the store whether another holder's lease has run out; IRX_NEVER if it cannot tell. */
 int64_t irx__expiry(const irx_engine *e);
 /* Unless the holder was seen to miss a renewal. That protects a healthy one from any number of wrong clocks. */

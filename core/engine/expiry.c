@@ -141,21 +141,54 @@ static bool is_dated(const irx_engine *e)
            r->hold_ns <= IRX__HOLD_LIMIT_NS;
 }
 
+/* Whether a standby may read more rarely than it would need to see the last renewal in time. */
+static bool may_read_rarely(const irx_engine *e)
+{
+    return e->is_steady && !e->is_lock && !e->watches_neighbour && uses_clocks(e) &&
+           e->observations->has_store_clock;
+}
+
 /* A beat is at most a heartbeat old when it is first seen, so its age shows a skew. One that passes here
  * delays the takeover by less than two heartbeats. A member without a presence is not notified of a
  * release, and so has to go on reading. */
 bool irx__expiry_is_known(const irx_engine *e)
 {
-    if (!e->is_steady || e->is_lock || !e->has_glances || e->watches_neighbour ||
-        irx_id_none(e->process) || !irx__held_by_other(e) ||
-        !irx__session_is_steady(e->record.session) || !uses_clocks(e) ||
-        !e->observations->has_store_clock || !is_dated(e) || IRX__LEFT_OUT(EXPIRY_KNOWN)) {
+    if (!may_read_rarely(e) || !e->has_glances || irx_id_none(e->process) ||
+        !irx__held_by_other(e) || !irx__session_is_steady(e->record.session) || !is_dated(e) ||
+        IRX__LEFT_OUT(EXPIRY_KNOWN)) {
         return false;
     }
     const int64_t sighted_ns = e->wall_ns - (e->now_ns - e->sight_ns);
     const int64_t age_ns = sighted_ns - (int64_t)e->record.beat * IRX__MILLISECOND_NS;
     return (age_ns >= -margin(e) && age_ns <= 2 * e->options.heartbeat_ns) ||
            IRX__LEFT_OUT(EXPIRY_KNOWN_CLOCKS);
+}
+
+/* The known beat was stamped before its sight, and the difference of two beats is the time between them.
+ * So this needs no wall clock of this member's. After a step back, a holder's beat grows by only one. */
+int64_t irx__renewal_time(const irx_engine *e, uint64_t beat)
+{
+    if (!may_read_rarely(e) || !is_dated(e) || beat <= e->record.beat ||
+        beat - e->record.beat > IRX_TIMEOUT_MOST_MS || IRX__LEFT_OUT(EXPIRY_SINCE_SIGHT)) {
+        return 0;
+    }
+    const int64_t ms = (int64_t)(beat - e->record.beat) + 1; /* stamps are rounded down */
+    if (ms * IRX__MILLISECOND_NS < margin(e) && IRX__RULE(EXPIRY_SINCE_STILL)) {
+        return 0;
+    }
+    /* The holder's clock may be slow, and this one fast. A millionth of a millisecond is a nanosecond. */
+    const int64_t drift = e->options.drift_ppm, million = IRX__MILLISECOND_NS;
+    const int64_t per_ms_ns = million * (million + drift) / (million - drift) + 1;
+    return e->sight_ns + (IRX__RULE(EXPIRY_SINCE_BEATS) ? ms * per_ms_ns : 0);
+}
+
+/* A renewal from after the step must have been stored. */
+bool irx__has_step_to_announce(const irx_engine *e)
+{
+    return may_read_rarely(e) && !irx__quorum(e) &&
+           e->observations->stepped_ns != e->told_step_ns &&
+           e->ledger_until_ns >= irx__lease_end(e, e->observations->stepped_ns) &&
+           IRX__RULE(EXPIRY_STEP_TOLD);
 }
 
 static int64_t silent_at(const irx_engine *e)
@@ -178,6 +211,10 @@ int64_t irx__expiry(const irx_engine *e)
     /* The store may be on this host, and then its clock has made the same step. */
     if (e->observations->stepped_ns != 0 && IRX__RULE(EXPIRY_AFTER_STEP)) {
         at_ns = later(at_ns, e->observations->stepped_ns + irx__hold(e));
+    }
+    if (e->renewed_ns != 0) {
+        const int64_t end_ns = e->renewed_ns + e->record.hold_ns + later(margin(e), turn_ns);
+        at_ns = lesser(at_ns, later(end_ns, e->sight_ns));
     }
     /* A clock that is ahead must not make it claim after each renewal. */
     if (irx_id_equal(e->unexpired, e->record.session) && IRX__RULE(EXPIRY_REFUSED)) {

@@ -43,6 +43,10 @@
     X(EXPIRY_KNOWN, "a steady standby that knows when the lease ends reads rarely")                \
     X(EXPIRY_KNOWN_CLOCKS, "but only while its clock agrees with the holder's")                    \
     X(EXPIRY_KNOWN_GLANCES, "and the first standby still sees a renewal within three heartbeats")  \
+    X(EXPIRY_SINCE_SIGHT, "or it goes by how far the beat has advanced since its last sight")      \
+    X(EXPIRY_SINCE_BEATS, "and adds all of that time")                                             \
+    X(EXPIRY_SINCE_STILL, "unless the beat stands still")                                          \
+    X(EXPIRY_STEP_TOLD, "a holder whose clock steps forward has the standbys read")                \
     X(EPOCH_STEP_DOWN, "a leader whose epoch is over steps down")                                  \
     X(EPOCH_NEW_SIGHT, "a record received under a new epoch is a new sight")                       \
     X(DEADLINE_FIRST, "the deadline is tested before the input is looked at")                      \

@@ -141,7 +141,9 @@ struct irx_engine {
     irx__row_check *row_check;       /* null: it shares none */
     irx_id held_into;                /* see lost_locks.h */
     irx_id unexpired;                /* session of a holder whose lease the store would not end */
-    int64_t unexpired_ns;            /* when to ask about it again */
+    int64_t renewed_ns;   /* when the record was last renewed, at the latest; 0: unknown */
+    int64_t told_step_ns; /* the last step of its clock that this member has announced */
+    int64_t unexpired_ns; /* when to ask about it again */
     bool must_read;
     bool hinted;
 

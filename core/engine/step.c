@@ -239,6 +239,8 @@ static void take_input(irx_engine *e)
     case IRX_IN_MESSAGE:
         if (e->input->message.kind == IRX_MESSAGE_YIELD) {
             yield(e, &e->input->message);
+        } else if (e->input->message.kind == IRX_MESSAGE_BEAT && !irx__quorum(e)) {
+            e->hinted = true; /* the holder's clock has stepped */
         } else {
             irx__votes_message(e);
         }

@@ -262,7 +262,6 @@ static void steady_standbys_read_rarely(void **state)
 static const int64_t SKEWS_MS[] = {-HOUR_MS, -12000, -4000, -1500, -600, 0,
                                    400,      900,    1400,  2000,  6000, HOUR_MS};
 
-/* A second standby with a skewed clock goes by its poll of every five heartbeats. */
 static void they_take_over_in_time_with_any_skew(void **state)
 {
     for (size_t i = 0; i < sizeof SKEWS_MS / sizeof *SKEWS_MS; i++) {
@@ -271,8 +270,7 @@ static void they_take_over_in_time_with_any_skew(void **state)
                 teardown(state);
                 setup(state);
                 stand_by(ms, SKEWS_MS[i], is_first);
-                assert_in_range(run(3 * LEASE_MS), LEASE_MS,
-                                LEASE_MS + (is_first ? 3 : 6) * HEARTBEAT_MS);
+                assert_in_range(run(3 * LEASE_MS), LEASE_MS, LEASE_MS + 3 * HEARTBEAT_MS);
             }
         }
     }
@@ -299,6 +297,64 @@ static void the_first_does_even_if_a_clock_steps_near_the_crash(void **state)
     }
 }
 
+static void so_does_the_second_if_its_clock_steps(void **state)
+{
+    static const int64_t STEPS_MS[] = {-HOUR_MS, -6000, -2000, 600, 1000, 6000};
+    for (size_t i = 0; i < sizeof STEPS_MS / sizeof *STEPS_MS; i++) {
+        for (int ms = 20000; ms < 36000; ms += 1130) {
+            teardown(state);
+            setup(state);
+            stand_by(ms, 0, false);
+            const int before_ms = run(8000);
+            d->wall_ns += STEPS_MS[i] * MS;
+            /* A step forward is the store's too, which then ends the lease too early. */
+            store_ahead_ms = STEPS_MS[i] < 0 ? -STEPS_MS[i] : 0;
+            assert_in_range(before_ms + run(3 * LEASE_MS), LEASE_MS, LEASE_MS + 3 * HEARTBEAT_MS);
+        }
+    }
+}
+
+/* The holder's clock has stepped back by an hour, and later the store's steps forward. */
+static void a_beat_that_stands_still_ends_no_lease(void **state)
+{
+    (void)state;
+    stand_by(20000, HOUR_MS, false);
+    for (int i = 0; i < 20; i++) {
+        ledger.record.beat++;
+        ledger.renewed_ms = d->wall_ns / MS;
+        run(HEARTBEAT_MS);
+    }
+    is_holder_present = false;
+    store_ahead_ms = HOUR_MS;
+    assert_in_range(HEARTBEAT_MS + run(3 * LEASE_MS), LEASE_MS, 2 * LEASE_MS);
+}
+
+static void a_holder_announces_a_step_once_a_later_renewal_is_stored(void **state)
+{
+    (void)state;
+    irx__engine_make_steady(d->engine);
+    driver_lead(d);
+    d->wall_ns += 3000 * MS;
+    const uint64_t stepped_ms = (uint64_t)(d->wall_ns / MS);
+    for (int ms = 0; ms < 5 * HEARTBEAT_MS; ms++) {
+        driver_advance(d, 1);
+        if (d->op.id != 0) {
+            driver_ok(d);
+        }
+    }
+    assert_int_equal(d->sends, 1);
+    assert_int_equal(d->sent.kind, IRX_MESSAGE_BEAT);
+    assert_in_range(d->sent.beat, stepped_ms, stepped_ms + HEARTBEAT_MS);
+}
+
+static void a_standby_reads_at_that_announcement(void **state)
+{
+    (void)state;
+    stand_by(20000, 0, false);
+    driver_message(d, (irx_message){.kind = IRX_MESSAGE_BEAT, .from = ledger.record.session});
+    assert_true(driver_asks(d, IRX_OP_READ));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -307,6 +363,10 @@ int main(void)
         TEST(steady_standbys_read_rarely),
         TEST(they_take_over_in_time_with_any_skew),
         TEST(the_first_does_even_if_a_clock_steps_near_the_crash),
+        TEST(so_does_the_second_if_its_clock_steps),
+        TEST(a_beat_that_stands_still_ends_no_lease),
+        TEST(a_holder_announces_a_step_once_a_later_renewal_is_stored),
+        TEST(a_standby_reads_at_that_announcement),
         TEST(a_lease_that_has_run_out_costs_no_wait),
         TEST(a_running_lease_costs_its_rest),
         TEST(a_step_of_the_stores_clock_ends_no_lease),

@@ -12,7 +12,7 @@ import logging
 import os
 from collections import OrderedDict
 from collections.abc import Callable
-from typing import Any, Literal
+from typing import Any, Literal, cast
 
 from interrex import _interrex
 from interrex._common.background import LOGGER
@@ -165,12 +165,11 @@ class Life:
 
     def _note_overdue(self, raw: RawEvent) -> None:
         """Abort the work that a move waits for. To that work, the leadership is over."""
-        event = self.conversation.event(raw)
-        assert isinstance(event, Event) and event.token and event.reason
-        self.defeats[event.token] = (event.reason, None)
+        token = Token(*cast(RawToken, raw[1]))
+        self.defeats[token] = (cast(Reason, raw[2]), None)
         group = self.group_election()
         for life in (self,) if group is None else (self, group._life):
-            life.handlers.leadership_over(self, event.token, is_awaited=True)
+            life.handlers.leadership_over(self, token, is_awaited=True)
 
     def log(self, told: Event | Foreign | None) -> None:
         """Log what `apply` returned. Hold no lock here."""

@@ -286,6 +286,47 @@ static void a_refused_partition_is_started_again(void **state)
     irx_partitions_close(group);
 }
 
+static size_t await_overdue(irx_partitions *group)
+{
+    for (;;) {
+        irx_event *event;
+        size_t partition;
+        assert_int_equal(irx_partitions_next_event(group, &partition, &event, PATIENCE_MS), 0);
+        const bool is_overdue = event->kind == IRX_OVERDUE;
+        irx_event_free(event);
+        if (is_overdue) {
+            return partition;
+        }
+    }
+}
+
+static void rebalancing_waits_for_overdue_work_until_the_group_stops(void **state)
+{
+    (void)state;
+    snprintf(url, sizeof url, "memory:");
+    irx_options *options = options_of("moves", "heartbeat_ms", "50", "timeout_ms", "900",
+                                      "drain_limit_ms", "20", NULL);
+    irx_partitions *first;
+    assert_int_equal(irx_partitions_open(&first, url, options, NULL, COUNT, 1, NULL), 0);
+    irx_options_free(options);
+    assert_int_equal(irx_partitions_start(first), 0);
+    await_owned(first, COUNT);
+    for (size_t p = 0; p < COUNT; p++) {
+        assert_int_equal(irx_election_work_begin(irx_partitions_election(first, p), NULL), 0);
+    }
+    irx_partitions *second = open_group("moves", COUNT, 1);
+    irx_election *moving = irx_partitions_election(first, await_overdue(first));
+    assert_false(irx_election_check(moving, 0, NULL));
+    sleep_ms(200);
+    assert_int_equal(owned_by(second), 0);
+    irx_election_work_end(moving);
+    await_owned(second, 1);
+    assert_int_equal(irx_partitions_stop(first), 0);
+    await_owned(second, COUNT);
+    irx_partitions_close(first);
+    irx_partitions_close(second);
+}
+
 int main(int count, char **arguments)
 {
     const struct CMUnitTest tests[] = {
@@ -297,6 +338,7 @@ int main(int count, char **arguments)
         cmocka_unit_test(on_postgresql),
         cmocka_unit_test(on_etcd),
         cmocka_unit_test(a_drain_ends_before_the_next_owner_begins_at_the_checkpoint),
+        cmocka_unit_test(rebalancing_waits_for_overdue_work_until_the_group_stops),
         cmocka_unit_test(an_ineligible_member_defends_its_list),
         cmocka_unit_test(a_refused_partition_is_started_again),
         cmocka_unit_test(bad_groups_are_refused_by_name),

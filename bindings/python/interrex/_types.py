@@ -65,7 +65,8 @@ RawError: TypeAlias = tuple[str, str, str | None, str, str | None]
 # data), of a value (version, data), of what settled (ticket, version), of the connection a bool,
 # of a call (ticket, name, key, from, is nested, data), of its abort or its answer (ticket, data)
 RawEvent: TypeAlias = tuple[
-    EventKind | Literal["login", "settled", "packet", "persist", "call", "aborted", "answered"],
+    EventKind
+    | Literal["login", "settled", "packet", "persist", "call", "aborted", "answered", "overdue"],
     RawToken | None,
     Reason | None,
     Role | None,

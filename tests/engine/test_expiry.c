@@ -58,7 +58,7 @@ static int teardown(void **state)
 static int run(int most_ms)
 {
     int ms = 0;
-    for (; ms < most_ms && !driver_leads(d); ms++) {
+    while (ms < most_ms && !driver_leads(d)) {
         for (int served = 0; d->op.id != 0; served++) {
             const irx__ledger_facts facts = {.epoch = d->epoch,
                                              .unix_ms = d->wall_ns / MS + store_ahead_ms,
@@ -70,7 +70,11 @@ static int run(int most_ms)
             reads += d->op.kind == IRX_OP_READ;
             driver_answer(d, irx__ledger_apply(&ledger, &d->op, &facts, &changed), &ledger.record);
         }
-        driver_advance(d, 1);
+        const int64_t idle_ms = (irx_engine_deadline(d->engine) - d->now_ns) / MS;
+        const int64_t left_ms = idle_ms < most_ms - ms ? idle_ms : most_ms - ms;
+        const int step_ms = left_ms < 1 || driver_leads(d) ? 1 : (int)left_ms;
+        driver_advance(d, step_ms);
+        ms += step_ms;
     }
     return ms;
 }

@@ -61,7 +61,7 @@ def test_the_stub_of_the_c_module_is_true(tmp_path):
         (
             _types.EventKind,
             "EVENT",
-            {"login", "settled", "packet", "persist", "call", "aborted", "answered"},
+            {"login", "settled", "packet", "persist", "call", "aborted", "answered", "overdue"},
         ),
         (_types.Reason, "REASON", {"none"}),
         (_types.Role, "ROLE", set()),

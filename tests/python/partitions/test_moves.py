@@ -105,7 +105,7 @@ def test_preemption_waits_for_a_block_and_tells_it_why_it_was_aborted(name):
     favourite = Election(name, priority=1, preempt=True, **options)
     with Election(name, **options) as leader, contextlib.ExitStack() as stack:
         with pytest.raises(LeadershipLost) as lost, leader.lead() as leadership:  # noqa: PT012
-            stack.enter_context(favourite)
+            stack.enter_context(favourite).is_leader()  # an idle member would not preempt
             until(lambda: not leadership.check())
             time.sleep(0.3)
             is_early = favourite.is_leader()

@@ -74,9 +74,9 @@ export interface CommonOptions<Meta, Text = never> {
    * Redis, PostgreSQL and etcd. It is `fast` elsewhere, and with `takeover` or `protocol: 'quorum'`.
    */
   profile?: 'default' | 'swift' | 'wide' | 'steady' | 'fast' | undefined;
-  /** How often a leader renews, in milliseconds. The default is the profile's. */
+  /** How often a leader renews, in milliseconds. Default 1000. Each profile but `steady` has another. */
   heartbeat?: number | Text | undefined;
-  /** How long a leadership lasts without a renewal, in milliseconds; at least three heartbeats. The default is the profile's. */
+  /** How long a leadership lasts without a renewal, in milliseconds; at least three heartbeats. Default 15000. Each profile but `steady` has another. */
   timeout?: number | Text | undefined;
   /**
    * `fast` replaces a leader as soon as its connection ends; `safe` waits for its lease to expire. Either makes

@@ -91,14 +91,16 @@ describe('every decorator', () => {
         @Above
         @WhileLeader()
         @Below
-        async loop() {
+        async loop({ draining }: Leadership) {
           this.#seen.add('loop');
+          await once(draining, 'abort');
         }
         @Above
         @WhileOwner('shards')
         @Below
-        async own() {
+        async own(_: unknown, { draining }: Leadership) {
           this.#seen.add('own');
+          await once(draining, 'abort');
         }
         @Above
         @ForEachKey('shards', { keys: 'keys' })

@@ -70,7 +70,7 @@ export interface CommonOptions<Meta, Text = never> {
   protocol?: 'lease' | 'quorum' | undefined;
   /**
    * A pair of heartbeat and timeout. `steady` is 1000 and 15,000 ms, and its lease outlives connections and restarts of
-   * the store. `fast` is 300 and 1500 ms, `swift` 50 and 250 ms, and `wide` 1000 and 6000 ms. The default is `steady` on
+   * the store. `fast` is 300 and 1500 ms, `swift` 50 and 250 ms, and `wide` 1000 and 6000 ms. Default `default`. That is `steady` on
    * Redis, PostgreSQL and etcd. It is `fast` elsewhere, and with `takeover` or `protocol: 'quorum'`.
    */
   profile?: 'default' | 'swift' | 'wide' | 'steady' | 'fast' | undefined;

@@ -318,19 +318,23 @@ static void so_does_the_second_if_its_clock_steps(void **state)
     }
 }
 
-/* The holder's clock has stepped back by an hour, and later the store's steps forward. */
+/* The holder's clock has stepped back by an hour, and later the store's steps forward. The second standby
+ * then goes by its poll of every five heartbeats. */
 static void a_beat_that_stands_still_ends_no_lease(void **state)
 {
-    (void)state;
-    stand_by(20000, HOUR_MS, false);
-    for (int i = 0; i < 20; i++) {
-        ledger.record.beat++;
-        ledger.renewed_ms = d->wall_ns / MS;
-        run(HEARTBEAT_MS);
+    for (int renewals = 20; renewals < 36; renewals++) {
+        teardown(state);
+        setup(state);
+        stand_by(20000, HOUR_MS, false);
+        for (int i = 0; i < renewals; i++) {
+            ledger.record.beat++;
+            ledger.renewed_ms = d->wall_ns / MS;
+            run(HEARTBEAT_MS);
+        }
+        is_holder_present = false;
+        store_ahead_ms = HOUR_MS;
+        assert_in_range(HEARTBEAT_MS + run(3 * LEASE_MS), LEASE_MS, LEASE_MS + 6 * HEARTBEAT_MS);
     }
-    is_holder_present = false;
-    store_ahead_ms = HOUR_MS;
-    assert_in_range(HEARTBEAT_MS + run(3 * LEASE_MS), LEASE_MS, 2 * LEASE_MS);
 }
 
 static void a_holder_announces_a_step_once_a_later_renewal_is_stored(void **state)

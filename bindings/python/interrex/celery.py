@@ -68,6 +68,7 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
         options["meta"] = deploy.added_to(meta, app.now().timestamp())
         self._election = Election(**options)
         self._election._life.handle.check_saving()
+        self._election._life.handle.note_use()
         self._standby = Standby(app, self._election, scheduler, deploy)
         self._offer = Offer(self._election._life, lambda name: self._led.entry_named(name))
         self._leading = contextlib.ExitStack()

@@ -10,7 +10,14 @@ const { startRedis } = require('../support/redis.js');
 /** A leader in another process and a standby in this one, on a server of their own. */
 async function pair(t, links) {
   const server = await startRedis();
-  const options = { name: freshName(), url: server.url, profile: 'fast', links, probe: 5, timeout: 60_000 };
+  const options = {
+    name: freshName(),
+    url: server.url,
+    profile: 'fast',
+    links,
+    probe: 5,
+    timeout: 60_000,
+  };
   const leader = run(
     t,
     `new (require('interrex').Election)(settings).on('elected', () => console.log('elected')).start();`,

@@ -10,6 +10,7 @@ const {
   freshName,
   open,
   started,
+  until,
 } = require('../support/elections.js');
 const { candidateOn, freshKind } = require('../support/candidates.js');
 const { onEveryMedium, onMedium } = require('../support/media.js');
@@ -115,7 +116,11 @@ onEveryMedium((place) => {
 onMedium('redis', (place) => {
   it('a Candidate that was stopped before its elected event was taken never says that it leads', async (t) => {
     const candidate = candidateOn(t, place.server, { kind: freshKind() });
-    candidate.start();
+    await candidate.start(); // its look for old instances needs this thread
+    await candidate.election.setEligible(false);
+    await until(() => candidate.state !== 'leader', 'it has stepped down');
+    candidate.log.length = 0;
+    candidate.election.setEligible(true);
     spinUntil(() => candidate.election.isLeader(), 'it leads');
     await candidate.stop();
     assert.equal(candidate.state, 'follower');

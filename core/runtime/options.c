@@ -64,11 +64,12 @@ const char *irx__choose_url(const char *given, irx_error *error)
     if (given || (url && irx__setting_value(url).length > 0)) {
         return url;
     }
-    irx__error_set(error, IRX_ECONFIG,
-                   "no url is given, and INTERREX_URL is %s: set either to the store that all "
-                   "members share, such as redis://HOST or postgres://HOST/DATABASE, or to local: "
-                   "if they all run on one host and share its files",
-                   url ? "set but empty" : "not set");
+    irx__error_set(
+        error, IRX_ECONFIG,
+        "no url is given, and INTERREX_URL is %s: set either to the store that all "
+        "members share, such as redis://HOST or postgres://HOST/DB?schema=interrex, or to "
+        "local: if they all run on one host and share its files",
+        url ? "set but empty" : "not set");
     return NULL;
 }
 

@@ -90,6 +90,14 @@ def test_a_table_in_public_is_used_and_gets_no_rival(url):
     assert execute(url, TABLES) == ["public"]
 
 
+def test_a_member_without_a_schema_is_sent_to_the_existing_table(url):
+    publish(f"{url}?schema=interrex")
+    message = refusal(url)
+    assert "the table is in the schema interrex" in message
+    assert "schema=public" not in message
+    assert execute(url, TABLES) == ["interrex"]
+
+
 def test_a_dropped_table_is_not_replaced_by_an_empty_one(url):
     publish(f"{url}?schema=public")
     execute(url, "DROP TABLE interrex_ledger")

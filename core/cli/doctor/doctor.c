@@ -122,8 +122,9 @@ void doctor_tell_guarantee(doctor *d, const irx_medium_class *class, const char 
                                     "same rate and only one server accepts writes",
         [IRX_GUARANTEE_MAJORITY] =
             "never two leaders at once, even if a minority of the servers fails",
-        [IRX_GUARANTEE_TERM] = "one leader per term; two can overlap only if the store loses "
-                               "contact with a live leader",
+        [IRX_GUARANTEE_TERM] =
+            "one leader per term; two can overlap if the store loses its data, or "
+            "without the profile steady its contact with a live leader",
     };
     irx_guarantee fast = class->watch && !class->has_voters ? class->guarantee_fast : d->safe;
     if (fast == d->safe) {
@@ -132,12 +133,10 @@ void doctor_tell_guarantee(doctor *d, const irx_medium_class *class, const char 
         return;
     }
     doctor_tell(d, "guarantee", DOCTOR_OK,
-                class->leases_presence
-                    ? "takeover=safe strengthens the guarantee, and adds little delay here"
-                    : "takeover=safe strengthens the guarantee; failover then waits for the "
-                      "timeout instead of being immediate",
-                "%s with takeover=fast, the default (%s); %s with takeover=safe (%s)",
-                irx_guarantee_text(fast), worth[fast], irx_guarantee_text(d->safe), worth[d->safe]);
+                "takeover=safe with profile=steady strengthens the guarantee; a new election then "
+                "waits one timeout for its first leader",
+                "%s by default (%s); %s with takeover=safe (%s)", irx_guarantee_text(fast),
+                worth[fast], irx_guarantee_text(d->safe), worth[d->safe]);
 }
 
 /* ---- backends with nothing to examine -------------------------------------------------------- */

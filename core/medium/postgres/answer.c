@@ -218,6 +218,7 @@ int irx__pg_read_greeting(const irx__pg_rows *rows, irx__pg_greeting *greeting, 
     greeting->lacks_marker = strcmp(greeting->missing, "marker") == 0;
     greeting->is_in_public = greeting->was_dropped || strcmp(greeting->missing, "in public") == 0;
     greeting->is_beside_public = strcmp(greeting->missing, "beside public") == 0;
+    greeting->is_beside_interrex = strcmp(greeting->missing, "beside interrex") == 0;
     if (ledger == 0 || greeting->lacks_marker) {
         greeting->missing[0] = '\0';
     }

@@ -18,15 +18,16 @@ typedef struct irx__pg_greeting {
     irx_id epoch;
     uint32_t ledger_oid; /* 0: there is no such table; epoch is none then */
     bool standby;
-    bool read_only;        /* the session began so; on one of our own that is set otherwise */
-    bool durable;          /* fsync is on */
-    int backend;           /* process id of the server process that answered */
-    bool was_dropped;      /* the table is gone, and its marker is left */
-    bool is_in_public;     /* there is no table, and it would be created in public */
-    bool is_beside_public; /* there is none in the schema interrex, but public has one */
-    bool lacks_marker;     /* the table has no marker, and this role can add it */
-    char missing[64];      /* a column or a privilege that the table, or we, lack; empty: none */
-    char remedy[192];      /* the statement that gives our role what it needs */
+    bool read_only;          /* the session began so; on one of our own that is set otherwise */
+    bool durable;            /* fsync is on */
+    int backend;             /* process id of the server process that answered */
+    bool was_dropped;        /* the table is gone, and its marker is left */
+    bool is_in_public;       /* there is no table, and it would be created in public */
+    bool is_beside_public;   /* there is none in the schema interrex, but public has one */
+    bool is_beside_interrex; /* there is none in public, but the schema interrex has one */
+    bool lacks_marker;       /* the table has no marker, and this role can add it */
+    char missing[64];        /* a column or a privilege that the table, or we, lack; empty: none */
+    char remedy[192];        /* the statement that gives our role what it needs */
 } irx__pg_greeting;
 
 /* Reads one row; `count` is how many questions were asked. 0, or with *error: IRX_EFOREIGN (a row

@@ -14,10 +14,17 @@ static const irx__pg_objection beside_public = {
     "the table is in the schema public, and a second one would hold separate elections",
     "write schema=public in the URL, or move the table as docs/stores/postgres.md shows",
 };
+static const irx__pg_objection beside_interrex = {
+    "the table is in the schema interrex, and a second one would hold separate elections",
+    "add schema=interrex to the URL",
+};
 
 const irx__pg_objection *irx__pg_check_placement(const irx__pg_target *target,
                                                  const irx__pg_greeting *greeting)
 {
+    if (greeting->is_beside_interrex && !target->is_schema_chosen) {
+        return &beside_interrex;
+    }
     if (greeting->is_in_public && !target->is_schema_chosen) {
         return greeting->was_dropped ? &dropped : &in_public;
     }

@@ -3,7 +3,7 @@
 -- Answers epoch or null, the table's number or null, on a standby, fsync, process of the server, what is
 -- missing or null, the statement that gives our role what it needs: to use the table or, where there is none, to
 -- make it; and whether the session began read-only. For a table that is absent, what is missing also says whether
--- it would be created 'in public', or 'beside public', which has one.
+-- it would be created 'in public', or 'beside public' or 'beside interrex', which has one.
 -- Where no schema is named and none of the search_path may be used, it is there all the same, public by default.
 WITH place AS MATERIALIZED (
     SELECT CASE WHEN {schema_literal} = '' THEN COALESCE(current_schema(), 'public') ELSE {schema_literal} END
@@ -61,6 +61,9 @@ SELECT
     pg_backend_pid(),
     CASE
         WHEN named.ledger IS NOT NULL THEN (SELECT what FROM missing ORDER BY at LIMIT 1)
+        WHEN place.schema = 'public' AND EXISTS (
+            SELECT FROM pg_class WHERE relname = {table_literal} AND relnamespace = to_regnamespace('interrex')
+        ) THEN 'beside interrex'
         WHEN place.schema = 'public' AND EXISTS (SELECT FROM marker) THEN 'table'
         WHEN place.schema = 'public' THEN 'in public'
         WHEN place.schema = 'interrex' AND EXISTS (

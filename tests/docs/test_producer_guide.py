@@ -28,7 +28,7 @@ CASES = {"bullmq": None}
 if os.environ.get("INTERREX_TESTS") == "all":
     CASES |= {"bull": BULL, "postgres": POSTGRES}
 EDITS = {
-    "app.module.ts": ("name: 'mailer', url", "links: 'off', name: 'mailer', url"),
+    "app.module.ts": ("name: 'mailer'", "links: 'off', name: 'mailer'"),
     "main.ts": ("?? 3000", "?? 3000, '127.0.0.1'"),
 }
 JOB_KEY = re.compile(r"bull:emails:(\d+|(?:remind|welcome)-[^:]+)")
@@ -226,6 +226,7 @@ def test_the_producer_survives_a_deploy_a_kill_and_a_freeze(case, request, tmp_p
     variables = {"DATABASE_URL" if is_postgres else "REDIS_URL": server.url}
     read = jobs_in_postgres if is_postgres else jobs_in_redis
     if is_postgres:
+        variables["INTERREX_URL"] = f"{server.url}?schema=interrex"
         install_fence(server)
     folder = tmp_path / "shop"
     # test_pages_nest.py checks the types of the others, which also compile with BullMQ 5.

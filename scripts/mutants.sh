@@ -61,6 +61,7 @@ DRAIN_LIMIT             drain               lease  safe ask               5000  
 MOVE_WAITS              drain               lease  safe ask,prefer        5000  0
 MOVE_LIMIT              -
 MOVE_STOPS              -
+MOVE_DRAINS             -
 MOVE_NOT_FOR_JOB        -
 REST                    handover            lease  safe ask               5000  0
 REST_ALONE              liveness            lease  safe none              5000  1

@@ -121,6 +121,24 @@ static bool is_move(const irx_engine *e)
     return (is_rebalanced || is_preempted) && IRX__RULE(MOVE_WAITS);
 }
 
+/* When the lease is released although work still runs. */
+static int64_t drain_end(const irx_engine *e)
+{
+    return e->move_until_ns > e->drain_until_ns ? e->move_until_ns : e->drain_until_ns;
+}
+
+/* A stop cuts a move's wait down to a drain limit of its own. The process waits that long for the work in
+ * any case, and an earlier release would only put the next owner beside it. */
+static void note_move(irx_engine *e)
+{
+    const int64_t soon_ns = e->now_ns + (IRX__RULE(MOVE_DRAINS) ? e->options.drain_limit_ns : 0);
+    if (is_move(e)) {
+        e->move_until_ns = e->drain_until_ns + IRX_OVERDUE_LIMIT_MS * IRX__MILLISECOND_NS;
+    } else if (soon_ns < e->move_until_ns) {
+        e->move_until_ns = soon_ns;
+    }
+}
+
 /* Without the release, the others wait for a whole steady lease. An application waits for its stop only
  * within the drain limit, and nobody waits for a lock's or a move's. */
 static int64_t release_limit(const irx_engine *e)
@@ -129,8 +147,8 @@ static int64_t release_limit(const irx_engine *e)
         return 0;
     }
     const bool is_awaited =
-        e->stopping && !e->is_lock && !e->is_moving && e->drain_until_ns < e->valid_until_ns;
-    return is_awaited ? e->drain_until_ns : e->valid_until_ns;
+        e->stopping && !e->is_lock && !e->is_moving && drain_end(e) < e->valid_until_ns;
+    return is_awaited ? drain_end(e) : e->valid_until_ns;
 }
 
 void irx__lead_end(irx_engine *e, irx_reason reason)
@@ -250,15 +268,15 @@ void irx__drain_begin(irx_engine *e, irx_reason reason, irx_id successor)
     }
     if (e->role != IRX_ROLE_LEADER) {
         /* A shutdown may resign first and stop afterwards. Both must fit into one drain limit. */
-        if (reason == IRX_REASON_STOPPED && !e->is_lock &&
-            e->drain_until_ns < e->release.until_ns) {
-            e->release.until_ns = e->drain_until_ns;
+        if (reason == IRX_REASON_STOPPED && !e->is_lock && drain_end(e) < e->release.until_ns) {
+            e->release.until_ns = drain_end(e);
         }
         return;
     }
     e->drain_reason = reason;
     e->successor = successor;
     e->drain_until_ns = e->now_ns + e->options.drain_limit_ns;
+    e->move_until_ns = 0;
     e->drain_published = false;
     irx__trace(e, "gives up term %llu (%s)", (unsigned long long)e->token.term,
                irx_reason_text(reason));
@@ -271,7 +289,7 @@ void irx__drain_begin(irx_engine *e, irx_reason reason, irx_id successor)
 /* The next owner would otherwise begin beside work that ignores its abort, and do that work again. */
 static void await_overdue(irx_engine *e)
 {
-    const int64_t until_ns = e->drain_until_ns + IRX_OVERDUE_LIMIT_MS * IRX__MILLISECOND_NS;
+    const int64_t until_ns = e->move_until_ns;
     if (e->now_ns >= until_ns && IRX__RULE(MOVE_LIMIT)) {
         irx_output *warning = irx__event(e, IRX_WARNING);
         warning->event.error.code = IRX_ETIMEOUT;
@@ -300,13 +318,14 @@ void irx__drain_advance(irx_engine *e)
     }
     bool counted = e->drain_published || IRX__LEFT_OUT(DRAIN_SEES_WORK);
     e->drain_published = true;
+    note_move(e);
     if (counted && e->input->work == 0) {
         irx__lead_end(e, e->drain_reason);
         return;
     }
     if (e->now_ns < e->drain_until_ns || !counted || IRX__LEFT_OUT(DRAIN_LIMIT)) {
         irx__want(e, counted ? e->drain_until_ns : e->now_ns);
-    } else if (is_move(e)) {
+    } else if (is_move(e) || e->now_ns < e->move_until_ns) {
         await_overdue(e);
     } else {
         irx__trace(e, "work still runs at the drain limit");

@@ -59,6 +59,7 @@
     X(MOVE_WAITS, "but a move then aborts the work, and keeps the lease until it has ended")       \
     X(MOVE_LIMIT, "for 30 s at most")                                                              \
     X(MOVE_STOPS, "or until the member stops, or becomes ineligible")                              \
+    X(MOVE_DRAINS, "which gives the work one more drain limit")                                    \
     X(MOVE_NOT_FOR_JOB, "a takeover for a job is no such move")                                    \
     X(REST, "who resigned does not claim until everybody's next poll has passed")                  \
     X(REST_ALONE, "unless nobody else could lead")                                                 \

@@ -235,10 +235,11 @@ struct irx_engine {
     /* giving it up */
     irx_reason drain_reason;
     int64_t drain_until_ns;
-    bool drain_published; /* the draining snapshot left in an earlier step */
-    bool is_preempted;    /* this drain is for a candidate of higher priority */
-    bool is_moving;       /* the stop, if one comes, is for rebalancing */
-    bool is_overdue;      /* the drain limit has passed, and the lease is kept for aborted work */
+    int64_t move_until_ns; /* the end of the wait for overdue work; 0: this drain was no move */
+    bool drain_published;  /* the draining snapshot left in an earlier step */
+    bool is_preempted;     /* this drain is for a candidate of higher priority */
+    bool is_moving;        /* the stop, if one comes, is for rebalancing */
+    bool is_overdue;       /* the drain limit has passed, and the lease is kept for aborted work */
     irx_id successor;
     struct {
         bool pending;

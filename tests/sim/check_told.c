@@ -59,12 +59,16 @@ static bool has_cause(const sim_world *w, int who, irx_reason reason, int64_t st
     }
 }
 
-/* Until when the member has to wait for its work. */
-static int64_t drain_end(const sim_member *m)
+/* Until when the member has to wait for its work. A move that is cut short keeps one drain limit. */
+static int64_t drain_end(sim_member *m, int64_t now_ns)
 {
-    const bool is_move = m->is_preempted && !m->told_stop && m->options.candidate;
-    return m->drain_since_ns + m->options.drain_limit_ns +
-           (is_move ? IRX_OVERDUE_LIMIT_MS * SIM_MS : 0);
+    const int64_t limit_ns = m->drain_since_ns + m->options.drain_limit_ns;
+    if (m->is_preempted && !m->told_stop && m->options.candidate) {
+        m->move_until_ns = limit_ns + IRX_OVERDUE_LIMIT_MS * SIM_MS;
+    } else if (now_ns + m->options.drain_limit_ns < m->move_until_ns) {
+        m->move_until_ns = now_ns + m->options.drain_limit_ns;
+    }
+    return m->move_until_ns > limit_ns ? m->move_until_ns : limit_ns;
 }
 
 static void check_defeated(sim_world *w, int who, const irx_output *o, int64_t step_ns)
@@ -89,7 +93,7 @@ static void check_defeated(sim_world *w, int who, const irx_output *o, int64_t s
         sim_fail(w, SIM_INV_LATE, "member %d loses term %llu (%s) without its cause", who + 1,
                  (unsigned long long)m->led.term, irx_reason_text(reason));
     }
-    if (given_up && m->work > 0 && step_ns < drain_end(m)) {
+    if (given_up && m->work > 0 && step_ns < drain_end(m, step_ns)) {
         sim_fail(w, SIM_INV_DRAIN, "member %d gives term %llu up while work runs", who + 1,
                  (unsigned long long)m->led.term);
     }
@@ -157,6 +161,7 @@ void sim_check_event(sim_world *w, int who, const irx_output *o, int64_t step_ns
         }
         m->told_draining = true;
         m->drain_since_ns = step_ns;
+        m->move_until_ns = 0;
         w->report->draining++;
         break;
     case IRX_DEFEATED: check_defeated(w, who, o, step_ns); break;
@@ -283,7 +288,7 @@ void sim_check_step(sim_world *w, int who, const irx_input *input, const irx_out
     }
     const bool is_draining = m->role == IRX_ROLE_DRAINING;
     const bool is_late = input->now_ns >= m->drain_since_ns + m->options.drain_limit_ns;
-    if (is_draining && input->now_ns >= drain_end(m)) {
+    if (is_draining && input->now_ns >= drain_end(m, input->now_ns)) {
         sim_fail(w, SIM_INV_DRAIN, "member %d still drains after its limit", who + 1);
     } else if (m->snapshot.is_overdue != (is_draining && is_late)) {
         sim_fail(w, SIM_INV_DRAIN, "member %d does not abort its work at the limit", who + 1);

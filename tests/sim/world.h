@@ -160,6 +160,7 @@ typedef struct sim_member {
     bool told_stop;
     irx_role role;
     int64_t drain_since_ns;
+    int64_t move_until_ns;
     int64_t rest_until_ns;
     int64_t jumped_ns; /* last forward jump of its wall clock, true time; 0: none */
     bool jump_unseen;

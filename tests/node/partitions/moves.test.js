@@ -125,6 +125,21 @@ describe('preemption', { concurrency: true }, () => {
     assert.equal(favourite.value, 'done');
   });
 
+  it('gives aborted work the drain limit of a stop', async (t) => {
+    const at = place({ drainLimit: 3000 });
+    const work = slowWork(t);
+    const leader = await leading(t, at);
+    leader.tryLead(work.run).catch(() => {});
+    const favourite = await started(t, { ...at, priority: 1, preempt: true });
+    await work.aborted();
+    const stopped = leader.stop();
+    await sleep(200);
+    work.finish();
+    await stopped;
+    await favourite.whenLeader();
+    assert.equal(favourite.value, 'done');
+  });
+
   it('waits no more after a stop', async (t) => {
     const { leader, favourite } = await preempt(t);
     const warnings = [];

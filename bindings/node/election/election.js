@@ -21,7 +21,13 @@ const { Carrier } = require('./carrier.js');
 const { CaughtUp } = require('./caught-up.js');
 const { Conversation } = require('./conversation.js');
 const { SOURCE, noteAwareness, outsideWork, writerOf } = require('../supervision/current.js');
-const { halt, halting, haltingOnError, mustHalt } = require('../supervision/halting.js');
+const {
+  halt,
+  halting,
+  haltingLast,
+  haltingOnError,
+  mustHalt,
+} = require('../supervision/halting.js');
 const { LOCKS, Locks } = require('../locks/locks.js');
 const { JOBS, SCHEDULER, Jobs } = require('../jobs/once.js');
 const { Requests } = require('./requests.js');
@@ -207,7 +213,7 @@ class Election extends NotingEmitter {
 
   tryLead(fn) {
     this.#use.note();
-    return halting(tryLead(this[WORK], fn));
+    return haltingLast(tryLead(this[WORK], fn));
   }
 
   fence(queue, options = {}) {
@@ -232,7 +238,7 @@ class Election extends NotingEmitter {
   }
 
   withLock(key, fn, options = {}) {
-    return halting(this.#locks.run(key, fn, options));
+    return haltingLast(this.#locks.run(key, fn, options));
   }
 
   lock(key, options = {}) {

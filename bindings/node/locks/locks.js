@@ -6,7 +6,7 @@ const { clearTimeout, setTimeout } = require('node:timers'); // taken now, befor
 const { checkName, withTypedErrors } = require('../common/arguments.js');
 const { frameOf, heldLocks, runIn } = require('../supervision/current.js');
 const { InterrexError } = require('../common/error.js');
-const { halting } = require('../supervision/halting.js');
+const { haltingLast } = require('../supervision/halting.js');
 const { checkFunction, checkResult } = require('../supervision/lead.js');
 const { grantLock } = require('../election/leadership.js');
 const { readLockOptions } = require('./options.js');
@@ -102,7 +102,7 @@ class Locks {
       const finished = new Promise((done) => (finish = done));
       const release = async () => {
         finish(null);
-        await halting(held);
+        await haltingLast(held);
       };
       const held = this.#hold({ release }, this.#request('lock', key, options), (lock) => {
         resolve(lock);

@@ -32,6 +32,10 @@ if (!(STORE in globalThis))
 /** @type {AsyncLocalStorage<Frame | undefined>} */
 const store = Reflect.get(globalThis, STORE);
 
+/** How many functions of leader work and locks have not settled. */
+let running = 0;
+const hasRunningWork = () => running > 0;
+
 function current() {
   return store.getStore()?.work;
 }
@@ -144,9 +148,11 @@ function supervisedFrame(leadership, onProgress, details = {}) {
 /** @template T @param {Frame} frame @param {() => T} fn @returns {Promise<Awaited<T>>} */
 async function runIn(frame, fn) {
   noteAwareness();
+  running++;
   try {
     return await store.run(frame, fn);
   } finally {
+    running--;
     frame.isOpen = false;
   }
 }
@@ -180,7 +186,11 @@ function enter(work, fn, onProgress) {
     isOpen: true,
     mayKnowOfLoss: false,
   };
-  const close = () => void (frame.isOpen = false);
+  const close = () => {
+    running--;
+    frame.isOpen = false;
+  };
+  running++;
   let result;
   try {
     return (result = store.run(frame, fn));
@@ -198,6 +208,7 @@ module.exports = {
   current,
   enter,
   frameOf,
+  hasRunningWork,
   heldLocks,
   isRevoked,
   noteAwareness,

@@ -7,7 +7,7 @@ const { isMainThread } = require('node:worker_threads');
 const native = require('../native/native.js');
 const { InterrexError } = require('../common/error.js');
 const { describeThrown } = require('../common/thrown.js');
-const { openFrames } = require('./current.js');
+const { hasRunningWork, openFrames } = require('./current.js');
 
 /** @import { Frame } from './current.js' */
 
@@ -31,6 +31,15 @@ function haltOrThrow(error) {
 /** For a call that runs work, which may return early because of the stop. @template T @param {Promise<T>} call */
 const halting = (call) => call.then((value) => (mustHalt() ? halt() : value), haltOrThrow);
 
+/**
+ * For a call that can be a step of other work, which no context need show: a held `lock()`, or a queue in the process. Its
+ * result is withheld only if no work is left that could be waiting for it.
+ *
+ * @template T @param {Promise<T>} call
+ */
+const haltingLast = (call) =>
+  call.then((value) => (mustHalt() && !hasRunningWork() ? halt() : value), haltOrThrow);
+
 /** For a call that the stop can only fail. @template T @param {Promise<T>} call */
 const haltingOnError = (call) => call.catch(haltOrThrow);
 
@@ -53,4 +62,4 @@ function haltingPromise(executor) {
   });
 }
 
-module.exports = { halt, halting, haltingOnError, haltingPromise, mustHalt };
+module.exports = { halt, halting, haltingLast, haltingOnError, haltingPromise, mustHalt };

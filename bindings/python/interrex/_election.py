@@ -19,7 +19,7 @@ from interrex._locks.threads import ThreadLocks
 from interrex._member.author import Author
 from interrex._member.base import BaseElection
 from interrex._member.event_queue import EventQueue
-from interrex._member.halting import halting
+from interrex._member.halting import halting, halting_outermost
 from interrex._member.lead import Draining, Lead, Leadership, begin, publish
 from interrex._member.threads import Threads
 from interrex._member.work import Declared, Work, chain
@@ -196,7 +196,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
         if life.phase != "started":
             raise life.why_stopped()
 
-    @halting
+    @halting_outermost
     def stop(self) -> None:
         self._life.refuse_fork()
         self._wait.ask_to_stop()
@@ -231,7 +231,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
         self._refuse_to_lead()
         return Lead(self._wait, timeout)
 
-    @halting
+    @halting_outermost
     def run(
         self, fn: Callable[[Leadership], R], *, progress_timeout: float | None = None
     ) -> R | None:

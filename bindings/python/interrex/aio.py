@@ -24,7 +24,7 @@ from interrex._member.author import Author
 from interrex._member.base import BaseElection
 from interrex._member.dependents import Dependents
 from interrex._member.event_queue import EventQueue
-from interrex._member.halting import halting_async
+from interrex._member.halting import halting_async, halting_async_outermost
 from interrex._member.lead_aio import Body, Draining, Lead, Leadership, begin, publish
 from interrex._member.tasks import Tasks
 from interrex._member.work import Declared, Work
@@ -112,7 +112,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
         if life.phase != "started":
             raise life.why_stopped()
 
-    @halting_async
+    @halting_async_outermost
     async def stop(self) -> None:
         self._wait.bind()
         self._life.ask_to_stop()
@@ -153,7 +153,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
         self._refuse_to_lead()
         return Lead(self._wait, timeout)
 
-    @halting_async
+    @halting_async_outermost
     async def run(
         self, fn: Callable[[Leadership], Awaitable[R]], *, progress_timeout: float | None = None
     ) -> R | None:

@@ -144,6 +144,16 @@ describe('without a listener', () => {
     assert.match(errors, /broken/);
   });
 
+  it('a step of unfinished work returns, although no context shows that work', async (t) => {
+    const source = program(`
+      await election.whenLeader();
+      const outer = await election.lock('outer');
+      await election.withLock('inner', work);
+      say('committed');
+      later(outer.release());`);
+    await assertEnd(await terminated(t, source), ['ready', 'finished', 'committed']);
+  });
+
   it('a busy loop ends', async (t) => {
     await assertEnd(await terminated(t, program(`say('ready'); for (;;);`), BRIEF), ['ready']);
   });

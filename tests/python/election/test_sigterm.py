@@ -177,6 +177,20 @@ def test_a_feed_hands_over_after_its_last_job(ready, shared):
     assert last_words(ready(code, shared)) == "after 1"
 
 
+def test_leader_work_finishes_although_its_steps_run_in_a_pool(ready, shared):
+    code = """
+        from concurrent.futures import ThreadPoolExecutor
+        def step():
+            with election.lock("row") as lock:
+                work(lock)
+            election.publish("row")
+        with election.lead(), ThreadPoolExecutor() as pool:
+            pool.submit(step).result()
+            print("committed")
+    """
+    assert last_words(ready(within(THREADS, code), shared)).split() == ["finished", "committed"]
+
+
 def test_work_that_fails_meanwhile_is_logged(ready):
     code = """
         import logging

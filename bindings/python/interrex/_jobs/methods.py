@@ -17,7 +17,12 @@ from interrex._jobs.attempts import Attempts, Unattended
 from interrex._jobs.kept import Kept
 from interrex._jobs.once import Call, Once, end_of_pause, records
 from interrex._jobs.options import job_options
-from interrex._member.halting import halting, halting_async
+from interrex._member.halting import (
+    halting,
+    halting_async,
+    halting_async_outermost,
+    halting_outermost,
+)
 from interrex._member.lead import Leadership
 from interrex._member.life import Life
 from interrex._member.requests import Pending
@@ -95,7 +100,7 @@ class ThreadJobs(_Jobs):
 
     _wait: Threads
 
-    @halting
+    @halting_outermost
     def run_once(
         self,
         job: str,
@@ -270,7 +275,7 @@ class TaskJobs(_Jobs):
             self, token: Token, work: Work, make: Callable[[], Awaitable[Any]]
         ) -> Any: ...
 
-    @halting_async
+    @halting_async_outermost
     async def run_once(
         self,
         job: str,

@@ -97,14 +97,14 @@ class Lead:
     def __enter__(self) -> Leadership:
         piece = begin(self._wait, self._timeout)
         if piece is None:
-            halt_thread()
+            halt_thread(is_outermost=True)
             raise self._wait.life.why_stopped()
         self._pieces.append(piece)
         return piece.leadership
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         loss = self._pieces.pop().end(patient=error is None)
-        halt_thread(error)
+        halt_thread(error, is_outermost=True)
         if loss is None:
             return
         if error is None:

@@ -162,7 +162,7 @@ class Lead:
     async def __aenter__(self) -> Leadership:
         body = await begin(self._wait, self._timeout)
         if body is None:
-            await halt_task()
+            await halt_task(is_outermost=True)
             raise self._wait.life.why_stopped()
         self._bodies.append(body)
         return body.leadership
@@ -171,4 +171,4 @@ class Lead:
         try:
             await self._bodies.pop().leave(error)
         finally:
-            await halt_task(error)
+            await halt_task(error, is_outermost=True)

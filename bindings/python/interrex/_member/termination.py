@@ -86,6 +86,15 @@ def _running() -> list[Life]:
     return sorted(lives, key=lambda life: life.partition is not None)
 
 
+def has_running_work() -> bool:
+    """Whether the drain still waits for any leader work or lock."""
+    for life in _running():
+        with contextlib.suppress(InterrexError):  # closed
+            if life.handle.has_work():
+                return True
+    return False
+
+
 def _flush() -> None:
     for stream in (sys.stdout, sys.stderr):
         with contextlib.suppress(AttributeError, OSError, ValueError):  # None, broken or closed

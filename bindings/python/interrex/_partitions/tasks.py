@@ -17,7 +17,7 @@ from interrex._keys.calls import outgoing
 from interrex._keys.runner import REFRESH
 from interrex._keys.tasks import TaskRunner, admit
 from interrex._member import process
-from interrex._member.halting import halting_async
+from interrex._member.halting import halting_async, halting_async_outermost
 from interrex._member.lead_aio import Leadership
 from interrex._member.tasks import Tasks
 from interrex._partitions.base import BasePartitions, Calls, E, wanted_login
@@ -114,7 +114,7 @@ class TaskPartitions(BasePartitions[E]):
         if life.phase != "started":
             raise life.why_stopped()
 
-    @halting_async
+    @halting_async_outermost
     async def stop(self) -> None:
         """Drain all partitions, leave, and return once that is done; inside a handler, at once."""
         self._bind()
@@ -130,7 +130,7 @@ class TaskPartitions(BasePartitions[E]):
         if not eligible:
             await self._until_ended(self._drained())
 
-    @halting_async
+    @halting_async_outermost
     async def run(self, fn: Handler, *, progress_timeout: float | None = None) -> None:
         """Await ``fn(partition, leadership)`` in a task at each assignment, until the group stops.
 
@@ -167,7 +167,7 @@ class TaskPartitions(BasePartitions[E]):
                 await asyncio.wait(tasks)
         self._raise_failure()
 
-    @halting_async
+    @halting_async_outermost
     async def run_keys(
         self,
         fn: Handler,

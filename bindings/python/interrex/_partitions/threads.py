@@ -17,7 +17,7 @@ from interrex._election import Election, Events
 from interrex._keys.calls import outgoing
 from interrex._keys.runner import REFRESH
 from interrex._keys.threads import ThreadRunner, admit
-from interrex._member.halting import halting
+from interrex._member.halting import halting, halting_outermost
 from interrex._member.lead import Leadership
 from interrex._partitions.base import BasePartitions, Calls, refuse_own_life, wanted_login
 from interrex._partitions.group import TICK_S, Group
@@ -142,7 +142,7 @@ class Partitions(BasePartitions[Election]):
         if life.phase != "started":
             raise life.why_stopped()
 
-    @halting
+    @halting_outermost
     def stop(self) -> None:
         """Drain all partitions, leave, and return once that is done; inside a handler, at once."""
         self._wait.life.refuse_fork()
@@ -171,7 +171,7 @@ class Partitions(BasePartitions[Election]):
         self._wait.life.refuse_fork()
         return Events(self._wait, self._wait.amidst(self._group.open_queue), timeout)
 
-    @halting
+    @halting_outermost
     def run(self, fn: Handler, *, progress_timeout: float | None = None) -> None:
         """Call ``fn(partition, leadership)`` in a thread at each assignment, until the group stops.
 
@@ -221,7 +221,7 @@ class Partitions(BasePartitions[Election]):
                 self._wait.until(lambda: not group.is_active, pause)
         self._raise_failure()
 
-    @halting
+    @halting_outermost
     def run_keys(
         self,
         fn: Handler,

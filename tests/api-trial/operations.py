@@ -4,6 +4,7 @@ An operation takes the trial, its object and its `Arguments`. In asyncio, the tr
 returns.
 """
 
+import asyncio
 import inspect
 from collections.abc import Callable
 from typing import NamedTuple
@@ -130,7 +131,7 @@ def _on_partition(trial, group, a):
 
 
 async def _fence(trial, election, a):
-    from bullmq import Queue  # threads have no use for it
+    from bullmq import Queue
 
     queue = Queue("trial", {"connection": trial.redis})
     try:
@@ -187,6 +188,7 @@ ELECTION = {
     "resume_job": Operation(1, lambda t, e, a: e.resume_job(a.job())),
     "abort_job": Operation(1, lambda t, e, a: e.abort_job(a.job())),
     "reset_job": Operation(1, lambda t, e, a: e.reset_job(a.job())),
+    "fence": Operation(1, lambda t, e, a: asyncio.run(_fence(t, e, a))),
     "lock": Operation(8, _lock),
     "lock_holder": Operation(1, lambda t, e, a: e.lock_holder(a.key())),
     # These are for `host:`, so on the trial's stores they are mistakes in themselves.

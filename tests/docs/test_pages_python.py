@@ -10,6 +10,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import shlex
 import signal
 import sqlite3
@@ -130,7 +131,8 @@ def test_a_project_of_a_page(name, line, shared_redis, tmp_path):
             if command in WEB_SERVERS:
                 hand_over(*WEB_SERVERS[command], shared_redis, running)
             process.terminate()
-        is_plain = line.startswith("python ") and "manage.py" not in line  # so it has no handler
+        # Django and RQ have handlers of their own.
+        is_plain = line.startswith("python ") and not re.search(r"(manage|cron)\.py", line)
         assert process.wait(LIMIT) == (-signal.SIGTERM if is_plain else 0), log.read_text()
         assert "manage.py" not in line or effect(running)
     finally:

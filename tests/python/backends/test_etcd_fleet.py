@@ -34,11 +34,16 @@ def test_a_leader_outlasts_its_standbys_and_an_unchanged_table_is_not_sent(own_e
         standbys = [Election(name, timeout=3 + n % GROUPS, **options) for n in range(STANDBYS)]
         for standby in standbys:
             stack.callback(standby.stop)
+            standby.is_leader()  # a first use after the start would change the table
         list(pool.map(lambda standby: standby.start(), standbys))
         eventually(lambda: all(len(it.members()) == STANDBYS + 1 for it in [leader, *standbys]))
         # Announcing each new presence to all would make ten events more.
         assert counter(own_etcd, "etcd_debugging_mvcc_events_total") < 10
+        # The last change of the table is the leader's list of its work.
+        eventually(lambda: '"meta"' in own_etcd.say("get", f"interrex/members/{name}"))
         table = len(own_etcd.say("get", f"interrex/members/{name}"))
+        settled = requests() + 10
+        eventually(lambda: requests() > settled)
 
         bytes_before, requests_before = sent(), requests()
         eventually(lambda: requests() > requests_before + 30)

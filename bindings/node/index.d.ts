@@ -32,7 +32,7 @@ export {
   type PeriodicJob,
 } from './jobs/job-types.js';
 export type { Lock, LockHolder, WithLockOptions } from './locks/lock-types.js';
-export type { LeadOptions, RunOptions } from './supervision/lead-types.js';
+export type { LeadOptions, RunOptions, SupervisionOptions } from './supervision/lead-types.js';
 export type {
   JobOutcome,
   JobRecord,

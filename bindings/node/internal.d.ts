@@ -1,9 +1,9 @@
 // The contract between this package and @interrex/nestjs. It is not public, and may change in any minor version.
 import type * as api from './index.js';
 import type { statusPage } from './status.js';
-import type { Policy, Problem, Task } from './supervision/supervisor-types.js';
+import type { Limits, Policy, Problem, Refuse, Task } from './supervision/supervisor-types.js';
 
-export type { Policy, Problem };
+export type { Limits, Policy, Problem, Refuse };
 
 // A string that does not convert is returned as it is.
 export function asText<T>(value: T): T;
@@ -105,6 +105,10 @@ interface Work {
   lastSuccess(job: string): number | null;
 }
 
+/** Checks the options of supervised work, and adds their defaults. It ignores other options. */
+export function readLimits(options: api.SupervisionOptions, refuse: Refuse): Limits;
+/** The text that follows "failed" in a log. */
+export function outcomeOf(problem: Problem): string;
 /** The warning that follows the name of work that has returned while this is still held. */
 export function earlyReturn(held: 'leadership' | 'partition' | 'key'): string;
 

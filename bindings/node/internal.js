@@ -23,6 +23,8 @@ const { RUN_NOW } = require('./jobs/run-now.js');
 const { IS_LISTED } = require('./calls/handlers.js');
 const { isEnding, isInterruption } = require('./supervision/interruption.js');
 const { earlyReturn } = require('./supervision/early-return.js');
+const { readLimits } = require('./supervision/options.js');
+const { outcomeOf } = require('./supervision/outcome.js');
 const { CHECKED } = require('./feed/feed.js');
 const { REFRESH } = require('./keys/keys.js');
 const { LOCKS } = require('./locks/locks.js');
@@ -127,7 +129,9 @@ module.exports = {
   needsLedger,
   ofElection,
   ofGroup,
+  outcomeOf,
   problemsOf,
+  readLimits,
   reportOf,
   setDetails,
   shown,

@@ -1,7 +1,6 @@
 'use strict';
 // every(): checks its arguments, and keeps the scheduled jobs of one election, whose timers run while it is started.
 
-const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
 const { argumentError, checkOptions, refusal } = require('../common/arguments.js');
 const { outsideWork } = require('../supervision/current.js');
 const { InterrexError, tell } = require('../common/error.js');
@@ -16,13 +15,13 @@ const { TickPlanner } = require('./schedule/planner.js');
 const { ScheduleTable } = require('./schedule/table.js');
 const { TickTimer } = require('./schedule/timer.js');
 const { asNumber, asText } = require('../common/settings.js');
+const { StartReminder } = require('../election/start-reminder.js');
 const { shown } = require('../common/values.js');
 
 /** @import { ErrorHook } from '../supervision/error-hook.js' */
 /** @import { Election, EveryCronOptions, JobRun, PeriodicJob } from '../index.js' */
 /** @import { ScheduledJob } from '../internal.js' */
 
-const START_WITHIN_MS = 10_000;
 const JOB_NAME_RULE = `a string of 1 to ${native.limits.jobName} bytes, without control characters`;
 
 /** @param {string} name @param {unknown} value @param {number} least @param {number} most @param {string} limit - `most` in words */
@@ -42,7 +41,6 @@ class Periods {
   /** @type {ScheduleTable<{ timer: TickTimer, ticks: TickPlanner, start(): void }> | undefined} From the first job on. */
   #table;
   #isStarted = false;
-  /** @type {NodeJS.Timeout | null | undefined} Warns of a missing start(). Null after a start or a stop. */
   #reminder;
   #election;
   #name;
@@ -53,6 +51,10 @@ class Periods {
     this.#election = election;
     this.#name = name;
     this.#onError = onError;
+    this.#reminder = new StartReminder(election, name, () => {
+      const [job] = this.#table?.jobs.keys() ?? [];
+      return job && `job ${shown(job)}`;
+    });
   }
 
   /** @param {string} job @param {unknown} schedule @param {(run: JobRun) => unknown} fn @param {EveryCronOptions} options @returns {PeriodicJob} */
@@ -81,8 +83,7 @@ class Periods {
     };
     jobs.set(job, { timer, ticks, start });
     if (this.#isStarted) outsideWork(start);
-    if (this.#reminder === undefined)
-      this.#reminder = setTimeout(() => this.#warnOfNoStart(), START_WITHIN_MS).unref();
+    this.#reminder.begin();
     const stop = () => {
       if (jobs.get(job)?.ticks !== ticks) return;
       jobs.delete(job);
@@ -94,27 +95,15 @@ class Periods {
 
   start() {
     this.#isStarted = true;
-    this.#endReminder();
+    this.#reminder.end();
     this.#table?.jobs.forEach(({ start }) => outsideWork(start));
   }
 
   /** The jobs are not withdrawn: the next leader needs their schedules to find missed ticks. */
   stop() {
     this.#isStarted = false;
-    this.#endReminder();
+    this.#reminder.end();
     this.#table?.jobs.forEach(({ timer }) => timer.stop());
-  }
-
-  #endReminder() {
-    clearTimeout(this.#reminder ?? undefined);
-    this.#reminder = null;
-  }
-
-  #warnOfNoStart() {
-    const [job] = this.#table?.jobs.keys() ?? [];
-    if (job === undefined) return;
-    const story = `job ${shown(job)} cannot run, because the election ${shown(this.#name)} has not been started: call start()`;
-    tell(this.#election, 'warning', new InterrexError(story, 'STATE'));
   }
 
   /** @param {string} job @param {unknown} given @param {EveryCronOptions} options */

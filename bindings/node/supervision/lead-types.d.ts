@@ -12,3 +12,20 @@ export interface LeadOptions<Text = never> extends RunOptions {
   /** Keep leadership when the function settles. Default false: resign. */
   keep?: boolean | Text | undefined;
 }
+
+/** How work is supervised. Times are in milliseconds. */
+export interface SupervisionOptions {
+  /** The delay before the first restart. It doubles with each consecutive failure. Default 250. */
+  restartDelay?: number | string | undefined;
+  /** The longest delay. Default 10,000, or `restartDelay` if that is longer. */
+  maxRestartDelay?: number | string | undefined;
+  /** Resign after this many consecutive failures, if another instance can lead and no job is running. Default 5; `Infinity` never resigns. */
+  resignAfter?: number | string | undefined;
+  /** A run that lasts this long resets the failure count and the delay. Default 60,000. */
+  resetAfter?: number | string | undefined;
+  /**
+   * A run without progress for this long is aborted and restarted; if it does not return, the instance gives the work up.
+   * `leadership.progress()`, a publish and a fenced add count as progress. Default: no limit.
+   */
+  progressTimeout?: number | string | undefined;
+}

@@ -28,6 +28,15 @@ export interface Policy {
   readonly movesOnFailure: boolean;
 }
 
+/** The part of a policy that an application sets. */
+export type Limits = Pick<
+  Policy,
+  'restartDelay' | 'maxRestartDelay' | 'resignAfter' | 'resetAfter' | 'progressTimeout'
+>;
+
+/** Throws the error for a bad option. `rule` completes "it must be". */
+export type Refuse = (name: string, value: unknown, rule: string) => never;
+
 export interface Problem {
   readonly kind: 'error' | 'timeout' | 'overdue';
   /** What the handler threw, or an `InterrexError` with the code `TIMEOUT`. */

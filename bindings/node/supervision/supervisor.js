@@ -327,4 +327,4 @@ function changeOf(call) {
   return new Promise((resolve) => call.waiters.add(resolve));
 }
 
-module.exports = { DEFAULTS, Supervisor, readProgressTimeout };
+module.exports = { DEFAULTS, Supervisor, TIMER_MAX_MS, readProgressTimeout };

@@ -1,10 +1,9 @@
 /** `@ForEachKey`: leaves its options for the explorer, which hands the method to the group's `runKeys`. */
 import type { Logger } from '@nestjs/common';
 import { InterrexError, type Key, type Leadership, type Partitions } from 'interrex';
-import { logTextOf, ofGroup, type Problem, reportOf } from 'interrex/internal';
+import { logTextOf, ofGroup, type Problem, outcomeOf, reportOf } from 'interrex/internal';
 import { FOR_EACH_KEY } from '../common/constants.js';
 import { type InstanceMethodDecorator, methodOf, refuseGenerator } from '../common/decorators.js';
-import { outcomeOf } from '../supervision/failures.js';
 import type { Partition } from '../partitions/group.js';
 import type { Method } from '../common/instance-state.js';
 import { setMethodMetadata } from '../common/metadata.js';

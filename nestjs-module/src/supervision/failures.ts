@@ -4,7 +4,7 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Leadership } from 'interrex';
-import { isEnding, type Problem, reportOf } from 'interrex/internal';
+import { outcomeOf, type Problem, reportOf } from 'interrex/internal';
 
 /** A method that has failed during the current leadership and has not recovered. */
 export interface WorkFailure {
@@ -50,19 +50,6 @@ export class Failures {
   clearAll(): void {
     this.failing.clear();
   }
-}
-
-export function outcomeOf({ failure, leadership }: Problem): string {
-  if (failure === undefined) return isEnding(leadership) ? ' as the leadership ended' : '';
-  const { attempt, delay, next } = failure;
-  if (next === 'resign')
-    return ` (attempt ${attempt}), resigning so that another instance can take over`;
-  const why = {
-    restart: '',
-    stay: ' because no other instance can lead',
-    defer: ' because resigning would abort a running job',
-  }[next];
-  return ` (attempt ${attempt}), restarting in ${delay} ms${why}`;
 }
 
 /** The health check shows this, so it has none of the fields that the log has. Anything can be thrown, and a getter may throw. */

@@ -1,0 +1,23 @@
+'use strict';
+// What a log says follows a failure of supervised work.
+
+const { isEnding } = require('./interruption.js');
+
+/** @import { Problem } from './supervisor-types.js' */
+
+const WHY_IT_STAYS = {
+  restart: '',
+  stay: ' because no other instance can lead',
+  defer: ' because resigning would abort a running job',
+};
+
+/** The text that follows "failed". @param {Problem} problem */
+function outcomeOf({ failure, leadership }) {
+  if (failure === undefined) return isEnding(leadership) ? ' as the leadership ended' : '';
+  const { attempt, delay, next } = failure;
+  if (next === 'resign')
+    return ` (attempt ${attempt}), resigning so that another instance can take over`;
+  return ` (attempt ${attempt}), restarting in ${delay} ms${WHY_IT_STAYS[next]}`;
+}
+
+module.exports = { outcomeOf };

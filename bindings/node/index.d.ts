@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import type { ElectionOptions, SchemaOptions } from './election/option-types.js';
 import type { AskOptions, CallHandler } from './calls/call-types.js';
 import type { InterrexError } from './common/error-types.js';
-import type { LeadOptions } from './supervision/lead-types.js';
+import type { LeadOptions, SupervisionOptions } from './supervision/lead-types.js';
 import type {
   EveryCronOptions,
   EveryOptions,
@@ -322,6 +322,21 @@ export class Election<Meta = Json, Value = Json, Message = Json>
     period: number | string,
     fn: (run: JobRun) => unknown,
     options?: EveryOptions | EveryCronOptions,
+  ): PeriodicJob;
+  /**
+   * Calls `fn` as soon as this member leads, and again `interval` milliseconds after each pass has ended. Every member makes
+   * the same call. Passes never overlap, a shutdown waits for one up to `drainLimit`, and its fenced adds belong to its term.
+   *
+   * A failure is an `error` event. After `resignAfter` failures in a row the member hands over, but only once until a pass
+   * succeeds on it. `progressTimeout` is five minutes by default.
+   *
+   * @example election.poll('reminders', 1000, async () => { for (const it of await due()) await remind(it); });
+   */
+  poll(
+    name: string,
+    interval: number | string,
+    fn: (leadership: Leadership) => unknown,
+    options?: SupervisionOptions,
   ): PeriodicJob;
   /** Why work cannot run, while the candidates have different jobs or the leader lacks this member's supervised work; else null. */
   readonly jobConflict: string | null;

@@ -1,7 +1,14 @@
 // The contract between this package and @interrex/nestjs. It is not public, and may change in any minor version.
 import type * as api from './index.js';
 import type { statusPage } from './status.js';
-import type { Limits, Policy, Problem, Refuse, Task } from './supervision/supervisor-types.js';
+import type {
+  Limits,
+  Policy,
+  PollTask,
+  Problem,
+  Refuse,
+  Task,
+} from './supervision/supervisor-types.js';
 
 export type { Limits, Policy, Problem, Refuse };
 
@@ -55,6 +62,13 @@ export const LEADER_EVENTS: readonly string[];
 
 export interface ElectionInternals {
   readonly work: Work;
+  readonly polls: {
+    has(name: string): boolean;
+    /** As `poll()`, for arguments that are checked. The task reports the failures. */
+    supervise(name: string, interval: number, limits: Limits, task: PollTask): unknown;
+    /** For tests: makes one pass, unless this member does not lead. */
+    runNow(name: string): Promise<unknown>;
+  };
   readonly locks: {
     /** While it keeps them, an election's locks do not depend on its membership. */
     keep(keeps: boolean): void;
@@ -107,6 +121,8 @@ interface Work {
 
 /** Checks the options of supervised work, and adds their defaults. It ignores other options. */
 export function readLimits(options: api.SupervisionOptions, refuse: Refuse): Limits;
+/** Milliseconds that a timer accepts. */
+export function readTime(name: string, given: unknown, refuse: Refuse): number;
 /** The text that follows "failed" in a log. */
 export function outcomeOf(problem: Problem): string;
 /** The warning that follows the name of work that has returned while this is still held. */

@@ -23,8 +23,9 @@ const { RUN_NOW } = require('./jobs/run-now.js');
 const { IS_LISTED } = require('./calls/handlers.js');
 const { isEnding, isInterruption } = require('./supervision/interruption.js');
 const { earlyReturn } = require('./supervision/early-return.js');
-const { readLimits } = require('./supervision/options.js');
+const { readLimits, readTime } = require('./supervision/options.js');
 const { outcomeOf } = require('./supervision/outcome.js');
+const { POLLS } = require('./supervision/polls.js');
 const { CHECKED } = require('./feed/feed.js');
 const { REFRESH } = require('./keys/keys.js');
 const { LOCKS } = require('./locks/locks.js');
@@ -46,6 +47,7 @@ const { statusPageWith } = require('./monitoring/status-page.js');
 
 /** @import { ElectionInternals, GroupInternals } from './internal.js' */
 /** @import { Work } from './supervision/work.js' */
+/** @import { Polls } from './supervision/polls.js' */
 /** @import { Locks } from './locks/locks.js' */
 /** @import { Leadership } from './index.js' */
 
@@ -55,6 +57,7 @@ const { closeAll, defaults } = native;
 const ofElection = (election) => ({
   work: /** @type {Work} */ (election[WORK]),
   locks: /** @type {Locks} */ (election[LOCKS]),
+  polls: /** @type {Polls} */ (election[POLLS]),
   use: election[USE],
   isStarted: election[IS_STARTED],
   jitterOffset: (job, jitter) => election[JITTER_OFFSET](job, jitter),
@@ -132,6 +135,7 @@ module.exports = {
   outcomeOf,
   problemsOf,
   readLimits,
+  readTime,
   reportOf,
   setDetails,
   shown,

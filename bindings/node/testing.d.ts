@@ -6,6 +6,7 @@ import {
   type Leadership,
   type LossReason,
   type PartitionsOptions,
+  type RunNowOptions,
 } from './index.js';
 
 /** The reasons for losing leadership involuntarily. */
@@ -35,6 +36,11 @@ export class TestElection<Meta = Json, Value = Json, Message = Json> extends Ele
    * @param reason - the reported reason; default `superseded`. `metrics()` and `history()` report `resigned`
    */
   depose(reason?: Loss): Promise<void>;
+  /**
+   * Also takes the name of a poll. It then makes one pass without waiting for the interval, and settles as that pass does. On
+   * a standby, it resolves without a pass.
+   */
+  runNow(job: string, options?: RunNowOptions): Promise<void>;
 }
 
 /** Lets a test assign and revoke partitions. It owns none until `assign()`, and keeps their published values in memory. */

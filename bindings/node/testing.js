@@ -8,6 +8,7 @@ const { Election } = require('./election/election.js');
 const { InterrexError } = require('./common/error.js');
 const { PATIENT, Handle, LosingHandle, checkLoss } = require('./testing/losing.js');
 const { TestPartitions } = require('./testing/partitions.js');
+const { POLLS } = require('./supervision/polls.js');
 const { AS_RIVAL } = require('./jobs/run-now.js');
 
 class TestHandle extends LosingHandle {
@@ -100,6 +101,11 @@ class TestElection extends Election {
       while (this.leader === null) await new Promise((resolve) => this.once('leader', resolve));
       await deposed;
     });
+  }
+
+  async runNow(job, options) {
+    if (this[POLLS].has(job)) await this.#holding(() => this[POLLS].runNow(job));
+    else await super.runNow(job, options);
   }
 
   /** The rival stands for another instance of the same program, so it answers while it leads. */

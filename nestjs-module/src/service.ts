@@ -25,6 +25,7 @@ import type {
   RunNowOptions,
   RunOnceOptions,
   Succession,
+  SupervisionOptions,
   Version,
 } from 'interrex';
 import { getElectionToken } from './common/constants.js';
@@ -167,6 +168,16 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
     options?: EveryOptions | EveryCronOptions,
   ): PeriodicJob {
     return this.election.every(job, period, fn, options);
+  }
+
+  /** Calls `fn` on the leader, and again `interval` milliseconds after each pass. `@LeaderPoll()` does that for a method. */
+  poll(
+    name: string,
+    interval: number | string,
+    fn: (leadership: Leadership) => unknown,
+    options?: SupervisionOptions,
+  ): PeriodicJob {
+    return this.election.poll(name, interval, fn, options);
   }
 
   /** Runs `fn` under the lock of `key`, on any instance. Resolves with null if the key stays taken for `wait` ms. */

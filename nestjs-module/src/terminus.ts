@@ -27,7 +27,7 @@ export interface LeaderHealthOptions {
    * says so. Before that it is `up`, with the same detail.
    */
   disconnected?: 'degraded' | 'down';
-  /** The status of a leader whose `@WhileLeader` or `@FeedQueue` method or `@OnElected` handler has failed. Default `up`, with `failures` in the details. */
+  /** The status of a leader whose `@WhileLeader`, `@LeaderPoll` or `@FeedQueue` method or `@OnElected` handler has failed. Default `up`, with `failures` in the details. */
   failing?: 'up' | 'degraded' | 'down';
   /** The status of an instance that has not caught up. Default `up`; use `down` in the readiness probe of a `peers://` or `host:` voter. */
   catchingUp?: 'up' | 'degraded' | 'down';

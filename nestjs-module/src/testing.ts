@@ -6,7 +6,7 @@
  */
 import { type DynamicModule, Inject, Module, Optional } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
-import type { Election, ElectionOptions, JobRun, Json, Partitions } from 'interrex';
+import type { Election, ElectionOptions, JobRun, Json, Leadership, Partitions } from 'interrex';
 import { TestElection, TestPartitions } from 'interrex/testing';
 import { getElectionToken, LEADER_ELECTION_OPTIONS } from './common/constants.js';
 import { LeaderFeeds } from './feed/feed-queue.js';
@@ -21,6 +21,7 @@ import {
 import { ElectionRegistry } from './election/registry.js';
 import { LeaderElectionService } from './service.js';
 import { booleanOf } from './common/settings.js';
+import { runPass } from './supervision/leader-poll.js';
 import { Shared } from './common/shared.js';
 
 /** What {@link LeaderElectionTestingModule.forRoot} takes. */
@@ -136,18 +137,18 @@ export class LeaderElectionTestingModule {
   }
 
   /**
-   * Calls a `@LeaderCron` or `@LeaderInterval` method with the run that its decorator supplies, and settles as it does.
-   * On a standby, it resolves with undefined.
+   * Calls a `@LeaderCron`, `@LeaderInterval` or `@LeaderPoll` method once, with the argument that its decorator supplies,
+   * and settles as it does. On a standby, it resolves with undefined.
    */
   static async runJob<
     Key extends PropertyKey,
-    Provider extends Record<Key, (run: JobRun) => unknown>,
+    Provider extends Record<Key, (run: JobRun & Leadership) => unknown>,
   >(provider: Provider, method: Key): Promise<Awaited<ReturnType<Provider[Key]>> | undefined> {
     if (typeof provider?.[method] !== 'function') {
       throw new TypeError(
         `LeaderElectionTestingModule.runJob: the provider has no method ${String(method)}. Pass the instance from get() and the name of its method`,
       );
     }
-    return await Reflect.apply(provider[method], provider, []);
+    return await (runPass(provider, method) ?? Reflect.apply(provider[method], provider, []));
   }
 }

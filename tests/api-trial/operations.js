@@ -84,6 +84,17 @@ const JOBS = {
       trial.keep('schedule', it.every(values.job(), period, work(trial), options));
     },
   ],
+  poll: [
+    2,
+    (it, trial) => {
+      const { random, values } = trial;
+      const options = random.some({
+        resignAfter: values.number(1, 2),
+        progressTimeout: values.number(50, 1000),
+      });
+      trial.keep('schedule', it.poll(values.job(), values.number(20, 1000), work(trial), options));
+    },
+  ],
   runOnce: [
     4,
     (it, trial) => {

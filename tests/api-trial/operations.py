@@ -86,6 +86,11 @@ def _every(trial, election, a):
     trial.removers.append(job.stop)
 
 
+def _poll(trial, election, a):
+    own = a.some(resign_after=lambda: 2, progress_timeout=lambda: a.time(0.05, 1))
+    trial.removers.append(election.poll(a.job(), a.time(0.05, 1), trial.work(), **own).stop)
+
+
 def _run_once(trial, election, a):
     job, own = a.text("o1", "o2", "j1"), a.some(next=lambda: a.unix_ms(100))
     return election.run_once(job, a.unix_ms(0, -1000), trial.work(), **_job_options(a), **own)
@@ -182,6 +187,7 @@ ELECTION = {
     "publish": Operation(3, lambda t, e, a: e.publish(a.value(), a.timeout())),
     "ask": Operation(4, lambda t, e, a: e.ask(a.handler_name(), a.value(), a.time(0.05, 1))),
     "every": Operation(4, _every),
+    "poll": Operation(2, _poll),
     "run_once": Operation(4, _run_once),
     "run_now": Operation(2, _run_now),
     "pause_job": Operation(1, _pause_job),

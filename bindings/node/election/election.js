@@ -30,6 +30,7 @@ const {
 } = require('../supervision/halting.js');
 const { LOCKS, Locks } = require('../locks/locks.js');
 const { JOBS, SCHEDULER, Jobs } = require('../jobs/once.js');
+const { POLLS, Polls } = require('../supervision/polls.js');
 const { Requests } = require('./requests.js');
 const { OFFER_JOBS, offerJobs, runNow } = require('../jobs/run-now.js');
 const { GRACE_EXTENSION } = require('../jobs/schedule/lateness.js');
@@ -67,6 +68,7 @@ class Election extends NotingEmitter {
   #requests = new Requests();
   #jobs;
   #periods;
+  #polls;
   #locks;
   #caller;
   #handlers;
@@ -100,6 +102,7 @@ class Election extends NotingEmitter {
     this.#conversation = new Conversation(this.#handle, meta, this.#requests);
     this.#jobs = new Jobs(this.#handle, this.#requests, this.#leaderships, this, onError);
     this.#periods = within ? null : new Periods(this, name, onError);
+    this.#polls = within ? null : new Polls(this, name, this[WORK], this.#leaderships);
     this.#locks = new Locks(this.#handle, shaped.drainLimitMs);
     this.#caller = new Caller(this.#handle);
     this.#handlers = new Handlers(this.#handle, {
@@ -148,6 +151,7 @@ class Election extends NotingEmitter {
         this.#locks.start();
         this.#jobs.start();
         this.#periods?.start();
+        this.#polls?.reminder.end();
         if (!within) begins(this, shaped);
         this.#pulse.start(this.#handle);
       },
@@ -160,6 +164,7 @@ class Election extends NotingEmitter {
       abandon: (error) => {
         within?.onEnd?.();
         this.#periods?.stop();
+        this.#polls?.reminder.end();
         this.#waiters.reject(stopped());
         void this.#follow('life', (it) => it.stop());
         if (error) this.#dependents?.onFailure(error);
@@ -231,6 +236,17 @@ class Election extends NotingEmitter {
     this.#use.note();
     if (!this.#periods) throw configError("a partition's election has no every(): use runOnce()");
     return this.#periods.add(job, period, fn, options);
+  }
+
+  poll(name, interval, fn, options = {}) {
+    this.#use.note();
+    if (!this.#polls)
+      throw configError("a partition's election has no poll(): loop in the group's run()");
+    return this.#polls.add(name, interval, fn, options);
+  }
+
+  get [POLLS]() {
+    return this.#polls;
   }
 
   [JITTER_OFFSET](job, jitter) {
@@ -532,6 +548,7 @@ class Election extends NotingEmitter {
   #elected(token) {
     const leadership = this.#leaderships.elected(token, this.#isLeader());
     if (!leadership.draining.aborted) this.#waiters.resolve(leadership);
+    this.#polls?.elected(leadership);
     this.emit('elected', leadership);
   }
 

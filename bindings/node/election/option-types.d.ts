@@ -147,8 +147,8 @@ interface Login<Text> {
 /** The background work whose error is passed to `onError`. */
 export interface FailedWork {
   /**
-   * `job` is one attempt of a scheduled job. `leader` is a `@WhileLeader` method, or a function of `lead()` that has
-   * stalled or lost its leadership. `key` is a key's task, and `keys` their listing. `handler` is a Nest event handler,
+   * `job` is one attempt of a scheduled job. `leader` is a poll, a `@WhileLeader` method, or a function of `lead()` that
+   * has stalled or lost its leadership. `key` is a key's task, and `keys` their listing. `handler` is a Nest event handler,
    * and `call` the handler of a call whose caller has stopped waiting.
    */
   readonly kind: 'job' | 'feed' | 'leader' | 'partition' | 'key' | 'keys' | 'handler' | 'call';

@@ -77,10 +77,10 @@ export interface RunNowOptions extends AskOptions {
   tick?: Date | number | undefined;
 }
 
-/** A job of `every()`. */
+/** A job of `every()`, or a poll. */
 export interface PeriodicJob {
   readonly name: string;
-  /** Removes the job from this member. A run in progress continues. */
+  /** Removes it from this member. A run or pass in progress continues. */
   stop(): void;
 }
 

@@ -21,11 +21,11 @@ export interface SupervisionOptions {
   maxRestartDelay?: number | string | undefined;
   /** Resign after this many consecutive failures, if another instance can lead and no job is running. Default 5; `Infinity` never resigns. */
   resignAfter?: number | string | undefined;
-  /** A run that lasts this long resets the failure count and the delay. Default 60,000. */
+  /** A run that lasts this long resets the failure count and the delay; a poll's pass must still make progress then. Default 60,000. */
   resetAfter?: number | string | undefined;
   /**
    * A run without progress for this long is aborted and restarted; if it does not return, the instance gives the work up.
-   * `leadership.progress()`, a publish and a fenced add count as progress. Default: no limit.
+   * `leadership.progress()`, a publish and a fenced add count as progress. Default: five minutes for a poll, otherwise no limit.
    */
   progressTimeout?: number | string | undefined;
 }

@@ -7,6 +7,14 @@ const { TIMER_MAX_MS } = require('./supervisor.js');
 /** @import { SupervisionOptions } from '../index.js' */
 /** @import { Limits, Refuse } from './supervisor-types.js' */
 
+const LIMIT_NAMES = [
+  'restartDelay',
+  'maxRestartDelay',
+  'resignAfter',
+  'resetAfter',
+  'progressTimeout',
+];
+
 /** @param {string} name @param {unknown} given @param {Refuse} refuse */
 function readTime(name, given, refuse, least = 1) {
   const value = asNumber(given);
@@ -32,4 +40,4 @@ function readLimits(options, refuse) {
   };
 }
 
-module.exports = { readLimits, readTime };
+module.exports = { LIMIT_NAMES, readLimits, readTime };

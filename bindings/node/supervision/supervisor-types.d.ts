@@ -13,6 +13,11 @@ export interface Policy {
   /** The work is given up after this many consecutive failures in one leadership. */
   readonly resignAfter: number;
   readonly progressTimeout: number | undefined;
+  /**
+   * Makes it a poll: the handler is called again this long after each call, and its failures move the leadership only once
+   * until a call succeeds. Progress then ends the count of failures only in a call that has lasted `resetAfter`.
+   */
+  readonly interval: number | undefined;
   /** Each call has a leadership of its own, which ends when the call fails. A `progressTimeout` implies it. */
   readonly isScoped: boolean;
   readonly drainLimit: number;
@@ -46,8 +51,11 @@ export interface Problem {
   readonly failure?: {
     readonly attempt: number;
     readonly delay: number;
-    /** `stay` is a restart where the member would resign if another could lead, and `defer` if no job were running. */
-    readonly next: 'restart' | 'stay' | 'defer' | 'resign';
+    /**
+     * `stay` is a restart where the member would resign if another could lead, `defer` if no job were running, and `keep` if
+     * it had not resigned for this poll before.
+     */
+    readonly next: 'restart' | 'stay' | 'defer' | 'keep' | 'resign';
   };
 }
 
@@ -76,4 +84,9 @@ export interface Task {
   returnedEarly?(): void;
   /** The handler has returned, or has run for `resetAfter`. */
   recovered?(leadership: Leadership): void;
+}
+
+export interface PollTask extends Pick<Task, 'name' | 'report' | 'recovered'> {
+  pass(leadership: Leadership): unknown;
+  isAlone?(): boolean;
 }

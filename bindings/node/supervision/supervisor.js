@@ -1,6 +1,7 @@
 'use strict';
 // Keeps one handler running under successive leaderships: restarts it after a failure, aborts it when it makes no progress,
-// and gives the work up when neither helps. It never calls the handler twice at once, and never drops one of its errors.
+// and gives the work up when neither helps. With an interval, it also calls the handler again after a success.
+// It never calls the handler twice at once, and never drops one of its errors.
 // It knows nothing of elections, and a healthy call without progressTimeout costs no timer.
 
 const { refusal } = require('../common/arguments.js');
@@ -24,6 +25,7 @@ const { SlowFailures } = require('./slow-failures.js');
  * @property {'running' | 'stalled' | 'abandoned' | 'returned'} state
  * @property {Set<() => void>} waiters - told of each change of state
  * @property {boolean} hasSucceeded
+ * @property {boolean} [isLong] - a poll's pass has lasted `resetAfter`
  * @property {NodeJS.Timeout} [deadline] - for progress, or for the return of a stalled call
  * @property {NodeJS.Timeout[]} [recovery] - they end the record of earlier failures
  */
@@ -39,6 +41,7 @@ const DEFAULTS = {
   keepsDelay: false,
   resignAfter: Infinity,
   progressTimeout: undefined,
+  interval: undefined,
   drainLimit: 5000,
   patience: 1000,
   isOverdueFailure: false,
@@ -59,13 +62,14 @@ class Supervisor {
   #policy;
   #task;
   #clock;
+  /** @type {SlowFailures | undefined} */
   #slowFailures;
   /** @type {Call | null} Until the handler has returned. */
   #call = null;
   #delay = 0;
   /** @type {Promise<void> | null} Until the delay has passed. */
   #pause = null;
-  /** Ends the delay after a failure now, because its cause may be gone. */
+  /** Ends the interval, or the delay after a failure, because its cause may be gone. */
   endPause = () => {};
   /** Consecutive failures in this leadership. */
   #failures = 0;
@@ -78,19 +82,26 @@ class Supervisor {
   #isWorking = true;
   /** @type {Leadership | null} The last one that was given up after failures. */
   #resigned = null;
+  /** A poll that fails everywhere, as on a bad row, must not pass the leadership around for ever. */
+  #hasHandedOver = false;
 
   /** @param {Policy} policy @param {Task} task @param {Clock} clock */
   constructor(policy, task, clock = globalThis) {
     this.#policy = policy;
     this.#task = task;
     this.#clock = clock;
-    this.#slowFailures = task.noteFailing && new SlowFailures(policy, task, clock);
+    // A poll's failures count however long they take.
+    if (task.noteFailing && !policy.interval)
+      this.#slowFailures = new SlowFailures(policy, task, clock);
   }
 
   /** Resolves when the handler has done its work, or will not be called again under this leadership. @param {Leadership} leadership */
   async supervise(leadership) {
     this.#failures = this.#fruitless = 0;
-    if (!this.#policy.keepsDelay) [this.#delay, this.#pause] = [0, null];
+    if (!this.#policy.keepsDelay) {
+      this.#delay = 0;
+      this.endPause();
+    }
     while (!isEnding(leadership)) {
       if (this.#resigned === leadership) break;
       let turn;
@@ -119,7 +130,7 @@ class Supervisor {
   async #run(leadership) {
     const release = this.#task.hold(leadership);
     if (release === null) return true;
-    const { progressTimeout, isScoped } = this.#policy;
+    const { progressTimeout, isScoped, interval, resetAfter } = this.#policy;
     /** @type {(cause?: symbol) => void} */
     const onProgress = (cause) => this.#progressed(call, cause);
     const scope = progressTimeout || isScoped ? new Scope(leadership, onProgress) : null;
@@ -138,10 +149,11 @@ class Supervisor {
     // Under a progressTimeout, a call that merely lasts may be stalling.
     if (progressTimeout) call.deadline = this.#after(progressTimeout, () => this.#stalled(call));
     else this.#awaitRecovery(call);
+    if (interval) call.recovery = [this.#after(resetAfter, () => (call.isLong = true))];
     const changed = changeOf(call);
     void this.#invoke(call, onProgress);
     await changed;
-    return call.hasSucceeded;
+    return call.hasSucceeded && !interval;
   }
 
   /** @param {Call} call @param {() => void} onProgress */
@@ -159,11 +171,32 @@ class Supervisor {
       else if (!isInterruption(error, own)) this.#report({ kind: 'error', error, leadership });
       scope?.abort(new InterrexError(`${this.#task.name} has failed`, 'NOT_LEADER'));
     }
+    if (this.#policy.interval) this.#endPass(call, this.#policy.interval);
     this.#slowFailures?.ended(false);
     this.#call = null;
     this.#isBlocked = false;
     this.#update();
     this.#become(call, 'returned');
+  }
+
+  /** @param {Call} call @param {number} interval */
+  #endPass({ leadership, scope }, interval) {
+    // A scope that stayed open would be kept until the leadership ends.
+    scope?.abort(new InterrexError(`this pass of ${this.#task.name} is over`, 'NOT_LEADER'));
+    if (!isEnding(leadership)) this.#pauseFor(Math.max(interval, this.#delay));
+  }
+
+  /** @param {number} ms */
+  #pauseFor(ms) {
+    this.endPause();
+    this.#pause = new Promise((resolve) => {
+      const timer = this.#after(ms, () => this.endPause());
+      this.endPause = () => {
+        this.#clock.clearTimeout(timer);
+        this.#pause = null;
+        resolve();
+      };
+    });
   }
 
   /** @param {Call} call @param {Call['state']} state */
@@ -214,6 +247,11 @@ class Supervisor {
     if (call.state !== 'running' || call.draining.aborted) return;
     call.deadline?.refresh();
     if (cause !== WRITE) this.#task.progressed?.();
+    if (this.#policy.interval) {
+      // A pass that adds the same job and then fails, again and again, makes progress each time.
+      if (call.isLong) this.#recovered(call.leadership);
+      return;
+    }
     this.#fruitless = 0;
     this.#slowFailures?.recovered();
     this.#stopFailing();
@@ -248,18 +286,10 @@ class Supervisor {
 
   /** @param {Leadership} leadership @param {Problem['kind']} kind @param {unknown} error */
   #fail(leadership, kind, error) {
-    const { restartDelay, maxRestartDelay, resignAfter, failingAfter } = this.#policy;
-    const delay = Math.min(Math.max(2 * this.#delay, restartDelay), maxRestartDelay);
-    this.#delay = delay;
-    /** @type {Promise<void>} */
-    const pause = new Promise((resolve) => {
-      this.endPause = () => {
-        if (this.#pause === pause) this.#pause = null;
-        resolve();
-      };
-      this.#after(delay, this.endPause);
-    });
-    this.#pause = pause;
+    const { restartDelay, maxRestartDelay, resignAfter, failingAfter, interval } = this.#policy;
+    this.#delay = Math.min(Math.max(2 * this.#delay, restartDelay), maxRestartDelay);
+    const delay = Math.max(this.#delay, interval ?? 0);
+    this.#pauseFor(delay);
     if (kind !== 'overdue') this.#slowFailures?.ended(true);
     if (++this.#fruitless >= failingAfter) {
       // In a microtask, so that a group learns of the revocation first.
@@ -272,12 +302,14 @@ class Supervisor {
     this.#report({ kind, error, leadership, failure: { attempt, delay, next } });
     if (next !== 'resign') return;
     this.#resigned = leadership;
+    this.#hasHandedOver = Boolean(interval);
     this.#task.giveUp('failures');
   }
 
   #afterTooMany() {
     // A lone member would be re-elected at once, and would have interrupted its other leader work for nothing.
     if (this.#task.isAlone()) return 'stay';
+    if (this.#hasHandedOver) return 'keep';
     return this.#task.hasRunningJobs?.() ? 'defer' : 'resign';
   }
 
@@ -294,6 +326,7 @@ class Supervisor {
   #recovered(leadership) {
     if (isEnding(leadership)) return;
     this.#failures = this.#fruitless = this.#delay = 0;
+    this.#hasHandedOver = false;
     this.#stopFailing();
     this.#task.recovered?.(leadership);
   }

@@ -23,6 +23,8 @@ from interrex._member.halting import halting, halting_outermost
 from interrex._member.lead import Draining, Lead, Leadership, begin, publish
 from interrex._member.threads import Threads
 from interrex._member.work import Declared, Work, chain
+from interrex._polls.polls import Polls
+from interrex._polls.threads import ThreadPolls
 from interrex._queue.methods import QueueFencing
 from interrex._supervision.threads import run_with_timeout
 from interrex._types import Audience, Event, Json, Token, Version
@@ -55,7 +57,7 @@ class Events(Iterator[Event]):
         return event
 
 
-class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElection):
+class Election(ThreadCalls, ThreadPeriods, ThreadPolls, ThreadLocks, QueueFencing, BaseElection):
     """One member of an election, in which the members with the same name elect a leader.
 
     Parameters
@@ -186,6 +188,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
                 if life.transport is not None:
                     life.transport.serve(self._wait)
             self._start_periods()
+            self._start_polls()
             if not wait:
                 self._wait.log_start_in_background()
                 return
@@ -342,6 +345,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
         self._stalls_without_calls = stall_limit > 0.0 and not self._pulses_itself
         self._wait = Threads(self._life, Leadership, dispatch.serve)
         self._periods = Periods(self._life, self._wait)
+        self._polls = Polls(self._wait)
 
     def _join_for_lock(self) -> None:
         # Not a candidate: a command that calls one task would be elected, and take a server's work.

@@ -30,6 +30,8 @@ from interrex._member.tasks import Tasks
 from interrex._member.work import Declared, Work
 from interrex._partitions.base import refuse_own_life
 from interrex._partitions.tasks import TaskPartitions
+from interrex._polls.polls import Polls
+from interrex._polls.tasks import TaskPolls
 from interrex._queue.methods import QueueFencing
 from interrex._supervision.tasks import run_with_timeout
 from interrex._types import Audience, Event, Json, Token, Version
@@ -60,7 +62,7 @@ class Events(AsyncIterator[Event]):
         return event
 
 
-class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
+class Election(TaskCalls, TaskPeriods, TaskPolls, TaskLocks, QueueFencing, BaseElection):
     """One member of an election, for asyncio; options as `interrex.Election`.
 
     Only ``stall_limit`` differs: 30 s by default. If its event loop is blocked for that long, or is
@@ -103,6 +105,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
             life.start()
             self._dependents.start()
             self._start_periods()
+            self._start_polls()
             if not wait:
                 return
             await self._wait.until(lambda: life.phase != "starting")
@@ -300,6 +303,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
     def _begin_to_wait(self, stall_limit: float) -> None:
         self._wait = Tasks(self._life, stall_limit, self._login, Leadership, start_arrived)
         self._periods = Periods(self._life, self._wait)
+        self._polls = Polls(self._wait)
 
     def _keep_arguments(self, arguments: dict[str, Any]) -> None:
         self._dependents = Dependents(self._wait, Election, arguments)

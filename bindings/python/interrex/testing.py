@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Callable, Sequence
+from datetime import datetime
 from typing import Any, ClassVar, Literal, cast, get_args
 
 from interrex import _load, aio
@@ -23,7 +24,7 @@ from interrex._calls.methods import Calls, under_leadership
 from interrex._calls.run_now import check_offered
 from interrex._common.call_data import RUN_NOW
 from interrex._election import Election
-from interrex._errors import InterrexError, NotLeaderError
+from interrex._errors import ElectionTimeout, InterrexError, NotLeaderError
 from interrex._interrex import Handle
 from interrex._member.base import BaseElection
 from interrex._member.conversation import Foreign
@@ -33,6 +34,7 @@ from interrex._member.work import release
 from interrex._once import Outcome
 from interrex._partitions.base import BasePartitions
 from interrex._partitions.threads import PartitionElection, Partitions
+from interrex._polls.polls import Polls, Request
 from interrex._testing.dependents import DecidedDependents
 from interrex._types import Event, Json, Member, Partition, RawEvent, RawToken, Token
 
@@ -178,6 +180,7 @@ class _AioRival(_AioAnywhere):
 class _Decided(Calls, _Anywhere):
     __test__ = False  # pytest takes what is called Test… for tests
     _life: _Life
+    _polls: Polls
     _rival_class: ClassVar[type[_Rival | _AioRival]]
 
     def __init__(
@@ -215,6 +218,30 @@ class _Decided(Calls, _Anywhere):
             handler = Handler(lambda job, _: check_offered(life, job), under_leadership)
             self._rival._add_handler(call, handler)
 
+    def _ask_for_pass(self, name: str) -> Callable[[], bool] | None:
+        """Return a test of whether the pass is over, which raises its error; None for no poll."""
+        poll, leads = self._polls.get(name), self._life.handle.leads
+        if poll is None:
+            return None
+        request, token = Request(), leads()
+        if token:
+            poll.requests.append(request)
+            self._wait.wake()
+
+        def is_over() -> bool:
+            if request.error is not None:
+                raise request.error
+            if request in poll.requests:
+                return poll.is_stopped or leads() != token
+            return request.is_done or not token
+
+        return is_over
+
+    def _check_pass(self, name: str, is_over: bool, timeout: float) -> None:
+        if not is_over:
+            text = f'{self.name}: the pass of poll "{name}" has not ended within {timeout} s'
+            raise ElectionTimeout(text, "TIMEOUT")
+
     def _lose(self, reason: Loss) -> Token | None:
         _check_loss(reason)
         return self._life.lose(reason)
@@ -232,6 +259,15 @@ class TestElection(_Decided, Election):
     def ask(self, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
         self._share_jobs(name)
         return super().ask(name, payload, timeout)
+
+    def run_now(
+        self, job: str, timeout: float = 30.0, *, tick: datetime | int | None = None
+    ) -> None:
+        """Also take the name of a poll: make one pass if this member leads, and raise its error."""
+        if is_over := self._ask_for_pass(job):
+            self._check_pass(job, self._wait.until(is_over, timeout), timeout)
+        else:
+            super().run_now(job, timeout, tick=tick)
 
     def start(self, *, wait: bool = True) -> None:
         if not self._is_occupied():
@@ -279,6 +315,15 @@ class AioTestElection(_Decided, aio.Election):
         self._rival._wait.bind()  # this loop may have taken the place of a closed one
         self._share_jobs(name)
         return await super().ask(name, payload, timeout)
+
+    async def run_now(
+        self, job: str, timeout: float = 30.0, *, tick: datetime | int | None = None
+    ) -> None:
+        """Also take the name of a poll: make one pass if this member leads, and raise its error."""
+        if is_over := self._ask_for_pass(job):
+            self._check_pass(job, await self._wait.until(is_over, timeout), timeout)
+        else:
+            await super().run_now(job, timeout, tick=tick)
 
     async def start(self, *, wait: bool = True) -> None:
         if not self._is_occupied():

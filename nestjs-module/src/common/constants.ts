@@ -21,6 +21,8 @@ export const LEADER_ONLY = Symbol.for('interrex:leader-only');
 export const REMOTE_METHODS = Symbol.for('interrex:remote-methods');
 /** On a method: the options of {@link WhileLeader}, with their defaults. */
 export const WHILE_LEADER = Symbol.for('interrex:while-leader');
+/** On a method: the `PollMethod` of `@LeaderPoll`. */
+export const LEADER_POLL = Symbol.for('interrex:leader-poll');
 /** On a method: the group and the options of {@link WhileOwner}. */
 export const WHILE_OWNER = Symbol.for('interrex:while-owner');
 /** On a method: the group and the options of {@link ForEachKey}. */

@@ -44,8 +44,8 @@ export type AsyncMethodDecorator = InstanceMethodDecorator<(...args: never[]) =>
  * The second signature matches no method. It makes this an overloaded type, which TypeScript compares without its type
  * parameters, so a program can still keep or return the decorator as a `MethodDecorator`.
  */
-type HandlerDecorator<Call extends (...args: never[]) => unknown> = InstanceMethodDecorator<Call> &
-  InstanceMethodDecorator<never>;
+export type HandlerDecorator<Call extends (...args: never[]) => unknown> =
+  InstanceMethodDecorator<Call> & InstanceMethodDecorator<never>;
 
 /** How a {@link LeaderOnly} method answers where this instance does not lead. */
 export interface LeaderOnlyOptions {

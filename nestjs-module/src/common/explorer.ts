@@ -14,6 +14,7 @@ import {
   FOR_EACH_KEY,
   LEADER_CRON,
   LEADER_ONLY,
+  LEADER_POLL,
   LOG_CONTEXT,
   ON_DEFEATED,
   ON_ELECTED,
@@ -35,6 +36,7 @@ import { remoteMethodsOf } from '../calls/remote-method.js';
 import { usesContext } from '../calls/remote-warnings.js';
 import { refuseRemoteMethods } from '../calls/remote.js';
 import { Shared } from './shared.js';
+import { type PollMethod, refuseSecondCaller } from '../supervision/leader-poll.js';
 import type { Supervision } from '../supervision/supervision.js';
 import { hasRepeatingTimer, refuseSecondTimer, timerWarning } from '../jobs/timer-warnings.js';
 
@@ -42,6 +44,7 @@ type InstanceWrapper = ReturnType<DiscoveryService['getProviders']>[number];
 
 /** `event`: the election's event that calls the method; LeaderOnly is called by the application. */
 const DECORATORS = [
+  { metadataKey: LEADER_POLL, decorator: 'LeaderPoll', event: 'elected' },
   { metadataKey: WHILE_LEADER, decorator: 'WhileLeader', event: 'elected' },
   { metadataKey: WHILE_OWNER, decorator: 'WhileOwner', event: 'assigned' },
   { metadataKey: FOR_EACH_KEY, decorator: 'ForEachKey', event: 'assigned' },
@@ -172,7 +175,12 @@ export class LeaderElectionExplorer implements OnModuleInit {
       }
       if (event === null || event === 'tick') continue;
       const handlers = this.registry.handlers(election);
-      if (decorator !== 'WhileLeader') {
+      if (decorator === 'LeaderPoll') {
+        refuseSecondCaller(method, where);
+        const poll = `${String(wrapper.name)}.${key}`;
+        handlers.poll(poll, { where, call }, options as PollMethod);
+        stateOf(instance)?.polls.set(options, poll);
+      } else if (decorator !== 'WhileLeader') {
         handlers.add(event, { where, call, isLeaderWork: decorator === 'OnElected' });
       } else if (method.optionsOf(ON_ELECTED)) {
         throw new InterrexError(
@@ -199,7 +207,8 @@ export class LeaderElectionExplorer implements OnModuleInit {
       const problem =
         `${where} is never called: ${String(wrapper.name)} is request-scoped or transient, so it has no single instance. ` +
         'Move the method to a provider of the default scope.';
-      if (decorator === 'FeedQueue') throw new InterrexError(problem, 'CONFIG');
+      if (decorator === 'FeedQueue' || decorator === 'LeaderPoll')
+        throw new InterrexError(problem, 'CONFIG');
       this.logger[event === 'tick' ? 'error' : 'warn'](problem);
     }
   }

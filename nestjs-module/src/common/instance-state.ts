@@ -16,6 +16,8 @@ interface InstanceState {
   readonly jobs: Map<object, unknown>;
   /** For each `@LeaderOnly` method that a timer calls, by that method's options. */
   readonly timed: Map<object, FailedRuns>;
+  /** The name of each `@LeaderPoll` method that has been started, by that method's options. */
+  readonly polls: Map<object, string>;
 }
 
 const STATE = Symbol.for('interrex:instance-state');
@@ -69,7 +71,7 @@ function apply(this: object, method: Method, args: unknown[]): unknown {
 
 function createState(this: object): InstanceState | undefined {
   if (this.constructor?.prototype === this) return undefined; // all instances would inherit it
-  const value = ofFrozen.get(this) ?? { jobs: new Map(), timed: new Map() };
+  const value = ofFrozen.get(this) ?? { jobs: new Map(), timed: new Map(), polls: new Map() };
   if (!Reflect.defineProperty(this, STATE, { value, configurable: true }))
     ofFrozen.set(this, value);
   return value;

@@ -6,7 +6,9 @@
 import type { Logger } from '@nestjs/common';
 import type { Election, Leadership } from 'interrex';
 import { earlyReturn, enter, isInterruption, ofElection, reportOf } from 'interrex/internal';
+import { configError } from '../common/settings.js';
 import { Failures } from './failures.js';
+import type { PollMethod } from './leader-poll.js';
 import { policyOf, type Supervision } from './supervision.js';
 
 /** Those of an election that have one argument, but for its troubles, which are logged. */
@@ -93,6 +95,24 @@ export class Handlers {
       isAlone: () => this.isAlone(),
     });
     this.add('elected', { where, call: (it) => supervisor.supervise(it as Leadership) });
+  }
+
+  poll(name: string, handler: Handler, { election: _, interval, ...limits }: PollMethod): void {
+    const { where, call } = handler;
+    const { polls } = ofElection(this.election);
+    if (polls.has(name)) {
+      throw configError(
+        `${where} would run twice at once, because two providers have that name. List the class in the providers of one ` +
+          'module, and export it from there. If they are different classes, rename one.',
+      );
+    }
+    polls.supervise(name, interval, limits, {
+      name: where,
+      pass: call,
+      report: (problem) => this.failures.report(handler, where, problem),
+      recovered: () => this.failures.clear(handler),
+      isAlone: () => this.isAlone(),
+    });
   }
 
   private listen(event: HandledEvent, handlers: Handler[]): void {

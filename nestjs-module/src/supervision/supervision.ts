@@ -4,7 +4,7 @@ import { InterrexError, type SupervisionOptions } from 'interrex';
 import { type Limits, type Policy, readLimits, type Refuse } from 'interrex/internal';
 import { refuseUnknown, shown } from '../common/settings.js';
 
-/** How a `@WhileLeader` method is supervised. Times are in milliseconds. */
+/** How a `@WhileLeader` or `@LeaderPoll` method is supervised. Times are in milliseconds. */
 export interface WhileLeaderOptions extends SupervisionOptions {
   /** The election's name; that of `forRoot` if absent. */
   election?: string | undefined;
@@ -21,7 +21,7 @@ export const OWNER_OPTIONS = ['restartDelay', 'maxRestartDelay', 'resetAfter', '
 /** How long a new leadership waits for the previous one's run before it counts a failure. */
 const PREVIOUS_RUN_MS = 5000;
 
-function refusalAt(where: string): Refuse {
+export function refusalAt(where: string): Refuse {
   return (what, value, rule) => {
     throw new InterrexError(
       `${where}: ${what} is ${typeof value === 'string' && what !== 'the argument' ? shown(value) : inspect(value)}, but must be ${rule}`,

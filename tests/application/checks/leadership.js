@@ -9,7 +9,7 @@ const ORDERS = ['above', 'below'];
 const handled = (site, event, order) =>
   site.journal.events(event).filter((entry) => entry.order === order);
 
-exports.recurring = ['sweep-above', 'sweep-below'];
+exports.recurring = ['sweep-above', 'sweep-below', 'poll-above', 'poll-below'];
 
 exports.logged = [/NOT_LEADER: LeadershipController\.only/];
 
@@ -47,7 +47,7 @@ exports.afterwards = {
     }
   },
 
-  '@LeaderOnly methods run on the leader alone'({ journal }) {
+  '@LeaderOnly and @LeaderPoll methods run on the leader alone'({ journal }) {
     const leaders = new Map(journal.events('elected').map(({ term, replica }) => [term, replica]));
     for (const kind of exports.recurring) {
       assert.deepEqual(

@@ -48,6 +48,7 @@ const USES = {
   tryLead: (it) => it.tryLead(nothing),
   runOnce: (it) => it.runOnce('report', 1, nothing),
   every: (it) => it.every('report', 366 * 86_400_000, nothing, { retry: false }),
+  poll: (it) => it.poll('due', 86_400_000, nothing),
   handle: (it) => it.handle('refresh', nothing),
   publish: (it) => it.publish(1),
   role: (it) => it.role,

@@ -85,6 +85,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     'meta',
     'metrics',
     'pauseJob',
+    'poll',
     'problems',
     'publish',
     'receive',

@@ -65,10 +65,10 @@ function errorOf(kind, leadership) {
   return kind === 'reason' ? leadership.draining.reason : new InterrexError('refused', kind);
 }
 
-async function play({ policy: overrides, alone = false, jobRuns = false, calls }) {
+async function play({ policy: overrides, alone = false, jobRuns = false, elections = 1, calls }) {
   const limits = Object.entries({ ...table.defaults, ...overrides });
   const policy = { ...DEFAULTS, ...Object.fromEntries(limits.filter(([, ms]) => ms !== null)) };
-  const seen = { reports: [], delays: [], working: [], failing: [], giveUps: [] };
+  const seen = { reports: [], delays: [], starts: [], working: [], failing: [], giveUps: [] };
   const [clock, remaining, faults] = [new Clock(), [...calls], []];
   let [terms, supervising, running, holds, notBefore] = [0, 0, 0, 0, 0];
   let now, thrown;
@@ -92,6 +92,7 @@ async function play({ policy: overrides, alone = false, jobRuns = false, calls }
     if (running > 0) faults.push('two calls overlap');
     if (clock.now < notBefore) faults.push('it was restarted before its delay');
     if (remaining.length === 0) return void faults.push('it was called once too often');
+    if (policy.interval) seen.starts.push(clock.now);
     running++;
     try {
       for (const step of remaining.shift()) {
@@ -123,9 +124,12 @@ async function play({ policy: overrides, alone = false, jobRuns = false, calls }
   };
   const supervisor = new Supervisor(policy, task, clock);
 
-  elect();
-  for (await turn(); running + supervising > 0; await turn())
-    if (running === 0) assert.ok(await clock.fire(), 'the supervisor waits for nothing');
+  for (let left = elections; left > 0; left--) {
+    now?.lose();
+    elect();
+    for (await turn(); running + supervising > 0; await turn())
+      if (running === 0) assert.ok(await clock.fire(), 'the supervisor waits for nothing');
+  }
   while (seen.failing.length % 2) assert.ok(await clock.fire(), 'the report never ends');
   assert.deepEqual({ faults, remaining, holds }, { faults: [], remaining: [], holds: 0 });
   return seen;
@@ -133,7 +137,7 @@ async function play({ policy: overrides, alone = false, jobRuns = false, calls }
 
 for (const scenario of table.cases) {
   it(scenario.name, async () => {
-    const nothing = { reports: [], delays: [], working: [], failing: [], giveUps: [] };
+    const nothing = { reports: [], delays: [], starts: [], working: [], failing: [], giveUps: [] };
     assert.deepEqual(await play(scenario), { ...nothing, ...scenario.expect });
   });
 }

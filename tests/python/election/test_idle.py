@@ -34,6 +34,7 @@ USES = {
     "leader_only": lambda it: it.leader_only()(nothing),
     "handle": lambda it: it.handle("refresh", nothing),
     "every": lambda it: it.every("report", 366 * 86400, nothing, retry=False),
+    "poll": lambda it: it.poll("due", 86400, nothing),
     "publish": lambda it: it.publish(1),
 }
 
@@ -58,6 +59,7 @@ async def test_each_use_gets_an_asyncio_member_the_leadership(name):
     uses = {
         **USES,
         "every": lambda it: it.every("report", 366 * 86400, nothing_async, retry=False),
+        "poll": lambda it: it.poll("due", 86400, nothing_async),
         "wait_leader": lambda it: it.wait_leader(0.01),
         "dependency": fastapi.leader_only,
     }

@@ -112,7 +112,7 @@ def test_what_is_promised_is_there():
             ),
             *("connected", "receive", "set_voters", "add_voter", "remove_voter"),
             *("run_once", "every", "jobs", "reset_job", "pause_job", "resume_job", "abort_job"),
-            *("is_caught_up", "wait_caught_up", "problems", "fence"),
+            *("is_caught_up", "wait_caught_up", "problems", "fence", "poll"),
             *("lock", "lock_holder", "job_conflict", "successions", "ask", "handle", "run_now"),
         }
         assert public == expected | ({"wait_leader"} if kind is interrex.aio.Election else set())

@@ -20,6 +20,7 @@ TIMES = {
     "maxRestartDelay": "max_restart_delay",
     "resetAfter": "reset_after",
     "progressTimeout": "progress_timeout",
+    "interval": "interval",
     "drainLimit": "drain_limit",
     "patience": "patience",
     "workingAfter": "working_after",
@@ -45,8 +46,11 @@ class Script:
         assert given.keys() == TIMES.keys() | COUNTS.keys()
         self.supervisor = Supervisor(Policy(**times, **counts), self)
         self.calls = list(case["calls"])
-        self.seen = {"reports": [], "delays": [], "working": [], "failing": [], "giveUps": []}
+        self.seen = {
+            key: [] for key in ("reports", "delays", "starts", "working", "failing", "giveUps")
+        }
         self.now, self.timers = 0.0, {}
+        self.elections = case.get("elections", 1)
         self.alone = case.get("alone", False)
         self.job_runs = case.get("jobRuns", False)
         self.ending, self.awaited, self.aborted = False, True, False
@@ -54,7 +58,8 @@ class Script:
 
     def takes_leadership(self):
         elected, self.awaited, self.ending = self.awaited, False, False
-        return elected
+        self.elections -= 1
+        return elected or self.elections >= 0
 
     def begin(self):
         self.aborted = False
@@ -64,6 +69,8 @@ class Script:
         if not self.calls:
             self.mistakes.append("a call too many")
             return
+        if self.supervisor.policy.interval:
+            self.seen["starts"].append(round(self.now * 1000))
         for step in self.calls.pop(0):
             match step.split():
                 case ["progress"]:

@@ -17,6 +17,7 @@ from interrex._common.background import LOGGER
 R = TypeVar("R")
 
 _TASK_QUEUES = ("celery.", "dramatiq.")
+_BLOCKING_S = 0.5
 
 
 def name_of(function: object) -> str:
@@ -52,6 +53,16 @@ def report_unstarted(what: str, function: object, result: R) -> R:
         text = "%s: %s returned a %s, whose body does not run as leader work: %s"
         LOGGER.error(text, what, name_of(function), kind, remedy)
     return result
+
+
+def report_blocking(what: str, result: object, took: float) -> bool:
+    """Log a plain function that has held up the event loop, and return whether it has."""
+    if took < _BLOCKING_S or inspect.isawaitable(result):
+        return False
+    text = "%s blocked the event loop for %.1f s: make it an async def, or pass "
+    text += "lambda run: asyncio.to_thread(fn, run), or sync_to_async(fn) for Django's ORM"
+    LOGGER.warning(text, what, took)
+    return True
 
 
 def _wraps_generator(function: Any) -> bool:

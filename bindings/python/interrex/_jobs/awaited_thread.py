@@ -1,4 +1,4 @@
-"""Keeps a cancelled run of `every` open while the thread that it awaited still does its work.
+"""Keeps a cancelled run or pass open while the thread that it awaited still does its work.
 
 A cancellation cannot stop the thread of ``asyncio.to_thread`` or ``sync_to_async``, and neither
 offers a way to wait for it afterwards. But both run it in a copy of the task's context, which the
@@ -12,8 +12,6 @@ import contextvars
 import time
 import traceback
 from collections.abc import Awaitable, Callable
-
-from interrex._jobs.once import Call
 
 _POLL_S = 0.02
 
@@ -43,8 +41,9 @@ def _until_left(contexts: list[contextvars.Context]) -> None:
 
 
 async def outlasting_its_thread(
-    work: Awaitable[object], call: Call, is_cancelled_by_others: Callable[[], bool]
+    work: Awaitable[object], may_leave: Callable[[Callable[[], None]], bool]
 ) -> object:
+    """Await ``work``. ``may_leave`` gets a function that waits for the thread instead."""
     import asyncio  # the blocking API does not load it
 
     try:
@@ -53,7 +52,7 @@ async def outlasting_its_thread(
         contexts = _contexts_of(error)
         while any(map(_is_entered, contexts)):
             # Whoever cancelled the task may tell the thread to return only once the task has ended.
-            if is_cancelled_by_others() and call.end_after(lambda: _until_left(contexts)):
+            if may_leave(lambda: _until_left(contexts)):
                 break
             with contextlib.suppress(asyncio.CancelledError):
                 await asyncio.sleep(_POLL_S)

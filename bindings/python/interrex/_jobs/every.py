@@ -12,8 +12,8 @@ from datetime import timedelta, tzinfo
 from typing import TYPE_CHECKING, Any, Literal
 
 from interrex._common.background import LOGGER, Guard, spawn
-from interrex._common.wrappers import awaited
-from interrex._errors import error_for
+from interrex._common.wrappers import awaited, report_blocking
+from interrex._errors import InterrexError, error_for
 from interrex._interrex import now
 from interrex._jobs.awaited_thread import outlasting_its_thread
 from interrex._jobs.methods import TaskJobs, ThreadJobs, check_function
@@ -31,15 +31,19 @@ if TYPE_CHECKING:  # asyncio is loaded by those who use it
     from interrex._member import lead_aio
     from interrex._member.tasks import Tasks
 
-_BLOCKING_S = 0.5
-
 
 def _seconds(value: float | timedelta) -> float:
     return value.total_seconds() if isinstance(value, timedelta) else value
 
 
-def _check_job(fn: Callable[..., object]) -> None:
-    check_function(fn, "every")
+def refuse_stall_limit(election: str, method: str) -> InterrexError:
+    text = f"{election}: {method}() cannot be combined with stall_limit, because its "
+    text += "thread hides stalls: use interrex.aio, or remove stall_limit"
+    return error_for("CONFIG", text, "stall_limit")
+
+
+def check_unary(fn: Callable[..., object], method: str, argument: str) -> None:
+    check_function(fn, method)
     try:
         signature = inspect.signature(fn, follow_wrapped=False)  # a decorator may add arguments
     except (TypeError, ValueError):  # some built-in functions have none
@@ -49,7 +53,7 @@ def _check_job(fn: Callable[..., object]) -> None:
     try:
         signature.bind(None)
     except TypeError as error:
-        raise TypeError(f"every calls {fn!r} with one argument, the run: {error}") from None
+        raise TypeError(f"{method} calls {fn!r} with one argument, {argument}: {error}") from None
 
 
 def _failing_on_exit(fn: Callable[[Any], object]) -> Callable[[Any], object]:
@@ -66,14 +70,14 @@ def _failing_on_exit(fn: Callable[[Any], object]) -> Callable[[Any], object]:
 
 
 class PeriodicJob:
-    """A job of `every`."""
+    """A job of `every`, or a poll."""
 
     def __init__(self, name: str, remove: Callable[[], None]) -> None:
         self.name = name
         self._remove = remove
 
     def stop(self) -> None:
-        """Remove the job from this member. A run in progress continues."""
+        """Remove it from this member. A run or pass in progress continues."""
         self._remove()
 
 
@@ -189,13 +193,11 @@ class ThreadPeriods(ThreadJobs):
         """
         grace = _seconds(grace)
         once = Once(job, **job_options(locals()))
-        _check_job(fn)
+        check_unary(fn, "every", "the run")
         if inspect.iscoroutinefunction(fn):
             raise TypeError("every can't await a coroutine here: use interrex.aio")
         if self._stalls_without_calls:
-            text = f"{self._life.name}: every() cannot be combined with stall_limit, because its "
-            text += "thread hides stalls: use interrex.aio, or remove stall_limit"
-            raise error_for("CONFIG", text, "stall_limit")
+            raise refuse_stall_limit(self._life.name, "every")
         added = self._periods.add(
             Plan(self._life.name, once, fn, period, jitter, catch_up, time_zone)
         )
@@ -256,7 +258,7 @@ class TaskPeriods(TaskJobs):
         """
         grace = _seconds(grace)
         once = Once(job, **job_options(locals()))
-        _check_job(fn)
+        check_unary(fn, "every", "the run")
         if not self._life.is_ending():
             self._wait.bind()
         plan = Plan(self._life.name, once, fn, period, jitter, catch_up, time_zone)
@@ -289,13 +291,12 @@ class TaskPeriods(TaskJobs):
         """Only a call tells a function that blocks from one that returns a coroutine."""
         began = now()
         result = plan.fn(run)
-        took = now() - began
-        if took >= _BLOCKING_S and not inspect.isawaitable(result) and not plan.has_blocked:
-            plan.has_blocked = True
-            text = '%s: job "%s" blocked the event loop for %.1f s: make it an async def, or pass '
-            text += "lambda run: asyncio.to_thread(fn, run), or sync_to_async(fn) for Django's ORM"
-            LOGGER.warning(text, self._life.name, plan.once.job, took)
-        return outlasting_its_thread(awaited(result), call, lambda: self._is_cancelled(call))
+        if not plan.has_blocked:
+            what = f'{self._life.name}: job "{plan.once.job}"'
+            plan.has_blocked = report_blocking(what, result, now() - began)
+        return outlasting_its_thread(
+            awaited(result), lambda wait: self._is_cancelled(call) and call.end_after(wait)
+        )
 
     def _is_cancelled(self, call: Call) -> bool:
         return any(body.is_cancelled_by_others(call) for body in self._wait.bodies)

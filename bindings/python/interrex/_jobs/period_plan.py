@@ -32,11 +32,11 @@ def now_ms() -> int:
     return int(time.time() * 1000)
 
 
-def _check_name(job: str) -> None:
+def check_name(job: str, what: str = "job name") -> None:
     """Apply the core's rule, because the core would refuse the name only at the first tick."""
     if not 0 < len(job.encode()) <= _NAME_MAX or _CONTROL.search(job):
         rule = f"1 to {_NAME_MAX} bytes, without control characters"
-        raise ValueError(f"the job name {job[:40]!r} must be {rule}")
+        raise ValueError(f"the {what} {job[:40]!r} must be {rule}")
 
 
 def _milliseconds(name: str, value: object, least: int, most: int, limit: str) -> int:
@@ -75,7 +75,7 @@ class Plan:
         catch_up: object,
         time_zone: object = None,
     ) -> None:
-        _check_name(once.job)
+        check_name(once.job)
         if not isinstance(catch_up, bool):
             raise TypeError(f"catch_up is {catch_up!r}: it must be True or False")
         self.fn = fn

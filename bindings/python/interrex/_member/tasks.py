@@ -325,7 +325,7 @@ class Tasks:
         self._detach_if_idle()
         self.wake()
 
-    def spawn(self, work: Coroutine[Any, Any, None], name: str) -> None:
+    def spawn(self, work: Coroutine[Any, Any, None], name: str) -> asyncio.Task[None]:
         """Run it in a task that nobody awaits."""
         task = self._running_loop().create_task(work, name=name)
         self._spawned.add(task)  # a loop keeps its tasks only weakly
@@ -333,6 +333,7 @@ class Tasks:
         task.add_done_callback(log_failure_of)
         begun = self._last_begun = task.get_loop().create_future()
         task.get_loop().call_soon(begun.set_result, None)  # queued behind the task's first step
+        return task
 
     async def let_spawned_begin(self) -> None:
         """Wait until the tasks that were spawned on this loop have begun."""

@@ -62,6 +62,12 @@ class ElectionHost(Generic[W]):
         self._wait = wait
         self._work = Work(wait.life)
 
+    def follow(self) -> bool:
+        """Make the present leadership that of the next calls; False if there is none."""
+        found = self._wait.life.handle.leads()
+        self.token = Token(*found) if found else None
+        return found is not None
+
     def begin(self) -> bool:
         """Begin the work of one call, unless the leadership is ending."""
         self._work = Work(self._wait.life)

@@ -41,6 +41,10 @@ class Policy:
     working_after: float = 5.0
     failing_after: int = 3
     moves_on_failure: bool = True  # to another member
+    # Makes it a poll: the handler is called again this long after each call, and its failures move
+    # the leadership only once until a call succeeds. Progress then ends the count of failures only
+    # in a call that has lasted `reset_after`.
+    interval: float | None = None
 
     def __post_init__(self) -> None:
         timeout: object = self.progress_timeout
@@ -132,6 +136,7 @@ class Supervisor:
         "_cancel_timer",
         "_delay",
         "_failures",
+        "_has_handed_over",
         "_host",
         "_is_failing",
         "_is_working",
@@ -157,6 +162,7 @@ class Supervisor:
         self._cancel_timer: Callable[[], None] | None = None
         self._awaited_since: float | None = None
         self._failures = 0  # in a row
+        self._has_handed_over = False  # a bad row must not pass the leadership around for ever
         self._is_failing = False
         self._is_working = True  # as the host was last told
 
@@ -164,7 +170,8 @@ class Supervisor:
         """Note that the handler is about to be called."""
         with self._lock:
             run = self._run = Run(self)
-            self._slow_failures.began(run.began_at)
+            if not self.policy.interval:  # a poll's failures count however long they take
+                self._slow_failures.began(run.began_at)
             self._set_timer(self._next_deadline(run))
             return run
 
@@ -190,7 +197,10 @@ class Supervisor:
                 self._host.report_error(error, None)
             if run.is_aborted and not is_ending:
                 self._tell_working()
-                return self._delay
+                return self._after_failure() if self.policy.interval else self._delay
+            if self.policy.interval and not was_told_to_end:
+                self._recover()
+                return self.policy.interval
             if not was_told_to_end:
                 self._slow_failures.recovered()
             if not was_told_to_end or now() - run.began_at >= self.policy.reset_after:
@@ -204,12 +214,19 @@ class Supervisor:
             self._slow_failures.ended(now(), has_failed=False)
             self._slow_failures.left(may_have_moved=self.policy.moves_on_failure)
             self._failures, self._is_failing = 0, False
+            if self.policy.interval:
+                self._delay = 0.0
             self._tell_working()
 
     def note_progress(self, run: Run) -> None:
         with self._lock:
             if run is self._run and not run.is_aborted:
                 run.progressed_at = now()
+                if self.policy.interval:
+                    # A pass that adds the same job and then fails makes progress each time.
+                    if run.progressed_at - run.began_at >= self.policy.reset_after:
+                        self._recover()
+                    return
                 self._slow_failures.recovered()
                 self._failures, self._is_failing = 0, False
                 self._tell_working()
@@ -239,7 +256,7 @@ class Supervisor:
                 self._check_overdue()
             elif timeout is not None and now() >= run.progressed_at + timeout:
                 self._stall(run, timeout)
-            elif self._is_failing and now() >= run.began_at + self.policy.working_after:
+            elif self._may_outlast_failing() and now() >= run.began_at + self.policy.working_after:
                 self._is_failing = False
                 self._tell_working()
             self._set_timer(self._next_deadline(run))
@@ -251,30 +268,45 @@ class Supervisor:
         self._run = self._awaited_since = None
         self.is_hung = False
 
+    def _may_outlast_failing(self) -> bool:
+        return self._is_failing and not self.policy.interval
+
+    def _recover(self) -> None:
+        self._failures, self._delay = 0, 0.0
+        self._is_failing = self._has_handed_over = False
+        self._tell_working()
+
+    def _pause(self) -> float:
+        return max(self._delay, self.policy.interval or 0.0)
+
     def _failed(self, run: Run, error: BaseException) -> float | None:
-        policy = self.policy
         self._count_failure(now() - run.began_at)
         self.resume_at = now() + self._delay
-        self._host.report_error(error, self._delay)
+        self._host.report_error(error, self._pause())
         self._tell_working()
+        return self._after_failure()
+
+    def _after_failure(self) -> float | None:
+        policy = self.policy
         is_too_many = policy.resign_after is not None and self._failures >= policy.resign_after
-        may_resign = is_too_many and not self._host.has_running_jobs()
+        may_resign = is_too_many and not self._has_handed_over and not self._host.has_running_jobs()
         if may_resign and (policy.resigns_alone or not self._host.is_alone()):
+            self._has_handed_over = policy.interval is not None
             self._host.give_up("failures")
             return None
-        return self._delay
+        return self._pause()
 
     def _stall(self, run: Run, timeout: float) -> None:
         run.stalled_at = now()
         self._count_failure(run.progressed_at - run.began_at)  # silence is no long run
-        self._host.report_stall(timeout, self._delay)
+        self._host.report_stall(timeout, self._pause())
         self._tell_working()
         self._host.abort()
 
     def _count_failure(self, worked_for: float) -> None:
         policy = self.policy
         self._slow_failures.ended(now(), has_failed=True)
-        if worked_for >= policy.reset_after:
+        if worked_for >= policy.reset_after and not policy.interval:
             self._failures, self._delay = 0, 0.0
         self._failures += 1
         self._is_failing = self._failures >= policy.failing_after
@@ -312,7 +344,7 @@ class Supervisor:
             return None if policy.progress_timeout is None else now() + _POLL_S
         if policy.progress_timeout is not None:
             deadlines.append(run.progressed_at + policy.progress_timeout)
-        if self._is_failing:
+        if self._may_outlast_failing():
             deadlines.append(run.began_at + policy.working_after)
         return min(deadlines, default=None)
 

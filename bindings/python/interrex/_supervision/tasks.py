@@ -60,7 +60,7 @@ async def supervise(supervisor: Supervisor, handler: Handler[R]) -> tuple[R] | N
                 else:
                     is_cancelled = task.cancelling() > cancels_before
                     pause = supervisor.end(run, None, is_cancelled=is_cancelled)
-                    if not run.is_aborted and not handler.is_ending():
+                    if pause is None and not run.is_aborted and not handler.is_ending():
                         return (result,)
             finally:
                 handler.finish()

@@ -7,6 +7,7 @@ import {
   LeaderElectionModule,
   LeaderGuard,
   LeaderOnly,
+  LeaderPoll,
   OnDefeated,
   OnElected,
   OnLeaderMessage,
@@ -68,6 +69,18 @@ class Handlers {
   @LeaderOnly()
   async sweepBelow() {
     await this.effects.work('sweep-below', replica, 300);
+  }
+
+  @LeaderPoll(500)
+  @Transactional()
+  async pollAbove() {
+    await this.effects.work('poll-above', replica, 300);
+  }
+
+  @Transactional()
+  @LeaderPoll(500)
+  async pollBelow() {
+    await this.effects.work('poll-below', replica, 300);
   }
 }
 

@@ -1,0 +1,1 @@
+"""`poll`: supervised work that is called again after each pass."""

@@ -38,7 +38,7 @@ static bool compose(const char *year, int month, const char *day, const char *hh
     if (midnight >= timegm(&next_month)) {
         return false;
     }
-    *unix_s = (int64_t)midnight + (hour * 60 + minute) * 60 + second;
+    *unix_s = (int64_t)midnight + (int64_t)(hour * 60 + minute) * 60 + second;
     return true;
 }
 

@@ -360,7 +360,7 @@ static void an_idle_leader_hands_over_only_to_a_candidate_with_work(void **state
     (void)state;
     lead_idle();
     add(60, irx__preference_idle((irx__preference){.priority = 9, .preempts = true}));
-    expect_no_handover(3 * STABLE_MS);
+    expect_no_handover(INT64_C(3) * STABLE_MS);
     add(61, (irx__preference){.priority = -5});
     expect_handover(61, IDLE_MS);
 }
@@ -372,7 +372,7 @@ static void a_first_use_keeps_the_leadership(void **state)
     add(60, PLAIN);
     expect_no_handover(IDLE_MS - 100);
     change(PLAIN, true);
-    expect_no_handover(3 * STABLE_MS);
+    expect_no_handover(INT64_C(3) * STABLE_MS);
 }
 
 static void an_idle_leader_with_a_long_lease_reads_often(void **state)

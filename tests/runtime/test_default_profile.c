@@ -5,8 +5,9 @@
 #include "redis_server.h"
 #include "runtime/options.h"
 
-static const irx_medium_class *const STORES[] = {&irx__medium_redis, &irx__medium_postgres,
-                                                 &irx__medium_etcd};
+enum { STORE_COUNT = 3 };
+static const irx_medium_class *const STORES[STORE_COUNT] = {
+    &irx__medium_redis, &irx__medium_postgres, &irx__medium_etcd};
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
@@ -24,7 +25,7 @@ static void expect_pace(const irx_medium_class *medium, const char *key, const c
 static void the_store_and_the_options_choose_the_profile(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < COUNT(STORES); i++) {
+    for (size_t i = 0; i < STORE_COUNT; i++) {
         expect_pace(STORES[i], "name", "x", 1000, 15000);
         expect_pace(STORES[i], "profile", "default", 1000, 15000);
         expect_pace(STORES[i], "protocol", "lease", 1000, 15000);
@@ -48,7 +49,7 @@ static void what_fast_accepts_is_accepted_and_mixes_with_it(void **state)
     const int64_t times_ms[] = {0, 10, 30, 299, 300, 500, 900, 999, 1500, 3000, 60000};
     const size_t n = COUNT(times_ms);
     int accepted = 0;
-    for (size_t i = 0; i < COUNT(STORES) * n * n * n * 3 * 2; i++) {
+    for (size_t i = 0; i < STORE_COUNT * n * n * n * 3 * 2; i++) {
         irx__settings settings;
         irx__settings_init(&settings);
         settings.name[0] = 'x';

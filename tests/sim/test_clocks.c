@@ -24,7 +24,8 @@ static void expect_takeover_in_time(uint64_t seed, int stepped, int64_t after_ms
     sim_plan_add(&plan, (sim_fault){at_ms, SIM_VANISH, LEADER, 30000, 0});
     sim_plan_add(&plan, (sim_fault){at_ms, SIM_VANISH, FIRST, 30000, 0});
     sim_plan_add(&plan, (sim_fault){at_ms + after_ms, SIM_STEP, stepped, 0, by_ms});
-    sim_plan_add(&plan, (sim_fault){at_ms + LEASE_MS + 3 * HEARTBEAT_MS, SIM_RESIGN, SECOND, 0, 0});
+    sim_plan_add(
+        &plan, (sim_fault){at_ms + LEASE_MS + INT64_C(3) * HEARTBEAT_MS, SIM_RESIGN, SECOND, 0, 0});
     sim_report report = {0};
     sim_run(&plan, &report, NULL);
     if (report.failed != SIM_INV_NONE || report.faults[SIM_RESIGN] != 1) {

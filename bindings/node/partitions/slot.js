@@ -150,11 +150,11 @@ class Slot {
     if (mustHalt()) await halt();
     if (!this.#group.isRunning()) throw stopped('the group is stopped');
     this.observe();
-    if (!this.election[IS_STARTED]) await this.#waiters.wait(signal);
+    if (!Reflect.get(this.election, IS_STARTED)) await this.#waiters.wait(signal);
   }
 
   groupStopped() {
-    this.election[JOBS].shutDown();
+    Reflect.get(this.election, JOBS).shutDown();
     this.#waiters.reject(stopped('the group is stopped'));
   }
 }

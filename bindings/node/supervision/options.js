@@ -27,14 +27,14 @@ function readLimits(options, refuse) {
   /** @param {keyof Limits} name @param {number} otherwise @param {number} [least] */
   const time = (name, otherwise, least) =>
     readTime(name, options[name] === undefined ? otherwise : options[name], refuse, least);
-  const resignAfter = asNumber(options.resignAfter === undefined ? 5 : options.resignAfter);
-  if (resignAfter !== Infinity && !(Number.isInteger(resignAfter) && resignAfter >= 1))
-    refuse('resignAfter', resignAfter, 'a positive integer or Infinity');
+  const given = asNumber(options.resignAfter === undefined ? 5 : options.resignAfter);
+  const isCount = given === Infinity || (Number.isInteger(given) && Number(given) >= 1);
+  if (!isCount) refuse('resignAfter', given, 'a positive integer or Infinity');
   const restartDelay = time('restartDelay', 250);
   return {
     restartDelay,
     maxRestartDelay: time('maxRestartDelay', Math.max(10_000, restartDelay), restartDelay),
-    resignAfter,
+    resignAfter: Number(given),
     resetAfter: time('resetAfter', 60_000),
     progressTimeout: options.progressTimeout === undefined ? undefined : time('progressTimeout', 0),
   };

@@ -490,21 +490,28 @@ static void a_move_gives_up_on_it_after_30_s_with_a_warning(void **state)
     }
 }
 
-static void a_stop_or_a_withdrawal_ends_that_wait(void **state)
+static void expect_release_after_a_drain_limit(void)
+{
+    driver_do(d, IRX_IN_WAKE);
+    assert_in_range(serve_until(IRX_OP_RELEASE, 40000), DRAIN_MS - 10, DRAIN_MS);
+    assert_false(d->snapshot.is_overdue);
+}
+
+static void a_stop_or_a_withdrawal_cuts_that_wait_to_a_drain_limit(void **state)
 {
     (void)state;
     move_with_work(true);
     driver_do(d, IRX_IN_STOP);
-    expect_release_at_once();
+    expect_release_after_a_drain_limit();
     move_with_work(true);
     change(PLAIN, false);
-    expect_release_at_once();
+    expect_release_after_a_drain_limit();
     move_with_work(false);
     irx__engine_note_moving(d->engine, false);
-    expect_release_at_once();
+    expect_release_after_a_drain_limit();
 }
 
-static void so_does_the_end_of_the_lease(void **state)
+static void the_end_of_the_lease_ends_that_wait(void **state)
 {
     (void)state;
     move_with_work(true);
@@ -529,8 +536,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_move_keeps_the_lease_until_overdue_work_ends),
         TEST(a_move_gives_up_on_it_after_30_s_with_a_warning),
-        TEST(a_stop_or_a_withdrawal_ends_that_wait),
-        TEST(so_does_the_end_of_the_lease),
+        TEST(a_stop_or_a_withdrawal_cuts_that_wait_to_a_drain_limit),
+        TEST(the_end_of_the_lease_ends_that_wait),
         TEST(a_takeover_for_a_job_waits_only_for_the_drain_limit),
         TEST(a_higher_priority_claims_first),
         TEST(the_newest_claims_first_where_that_is_asked),

@@ -84,6 +84,8 @@ class Supervisor {
   #resigned = null;
   /** A poll that fails everywhere, as on a bad row, must not pass the leadership around for ever. */
   #hasHandedOver = false;
+  /** @type {Error | undefined} Made once, because its stack would cost more than the rest of a pass. */
+  #passOver;
 
   /** @param {Policy} policy @param {Task} task @param {Clock} clock */
   constructor(policy, task, clock = globalThis) {
@@ -182,7 +184,8 @@ class Supervisor {
   /** @param {Call} call @param {number} interval */
   #endPass({ leadership, scope }, interval) {
     // A scope that stayed open would be kept until the leadership ends.
-    scope?.abort(new InterrexError(`this pass of ${this.#task.name} is over`, 'NOT_LEADER'));
+    this.#passOver ??= new InterrexError(`this pass of ${this.#task.name} is over`, 'NOT_LEADER');
+    scope?.abort(this.#passOver);
     if (!isEnding(leadership)) this.#pauseFor(Math.max(interval, this.#delay));
   }
 

@@ -422,3 +422,20 @@ def test_the_first_lock_starts_an_observer_but_no_candidate(shared_redis, name):
         assert lock.check()
     observer.stop()
     refused("STOPPED", observer.lock("mail").__enter__)
+
+
+@pytest.mark.parametrize(("timeout", "code"), [(0, "TIMEOUT"), (0.05, "TIMEOUT"), (None, "STATE")])
+def test_a_blocking_lock_that_fails_in_an_event_loop_names_aio(name, timeout, code):
+    async def hold(election):
+        with election.lock("export", timeout=timeout):
+            await asyncio.sleep(0)
+
+    async def contend(election):
+        return await asyncio.gather(hold(election), hold(election), return_exceptions=True)
+
+    with Election(name, url="memory:", **LASTING) as election:
+        first, second = asyncio.run(contend(election))
+        assert (first, second.code) == (None, code)
+        assert "interrex.aio" in str(second)
+        with election.lock("export"):
+            assert "aio" not in str(refused("TIMEOUT", election.lock("export").__enter__))

@@ -46,6 +46,7 @@ class Lock:
         self.key = key
         self.tickets: list[tuple[int, int]] = []  # empty, or those of the open request
         self.ended: Pending | None = None
+        self.loop: object | None = None  # the event loop in which a blocking call asked for it
         self.on_ended: Callable[[], None] | None = None
         self._life: Life = weakref.proxy(life)  # which keeps this: a cycle would delay its close
         self._stops = life.stops

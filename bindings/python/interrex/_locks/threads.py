@@ -2,17 +2,28 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from typing import Literal
 
-from interrex._errors import InterrexError
-from interrex._locks.lock import Hold, holder_request
+from interrex._errors import InterrexError, LockTaken
+from interrex._locks.lock import Hold, Lock, holder_request
 from interrex._locks.options import Arguments, lock_arguments
 from interrex._member.halting import halt_thread, halting
 from interrex._member.lead import Leadership
 from interrex._member.threads import Threads
 from interrex._member.work import chain
 from interrex._types import LockHolder
+
+_USE_AIO = (
+    "a blocking lock stops the running event loop while it waits, so no task can release the key: "
+    "use `async with` on the lock of an interrex.aio.Election"
+)
+
+
+def _running_loop() -> object | None:
+    asyncio = sys.modules.get("asyncio")  # the blocking API does not load it
+    return asyncio and asyncio._get_running_loop()
 
 
 class Locking:
@@ -27,8 +38,12 @@ class Locking:
     def __enter__(self) -> Leadership:
         self._join()
         hold = Hold(self._wait.life, self._arguments)
+        hold.lock.loop = loop = _running_loop()
         try:
-            pending = self._wait.ask(hold.request)
+            request = hold.request
+            if loop is not None and self._arguments.timeout is None:
+                self._refuse_deadlock(loop)
+            pending = self._wait.ask(request)
             self._wait.until(lambda: pending.settled)
             hold.leadership = leadership = Leadership(self._wait, hold.granted(pending), hold.lock)
             hold.enter()
@@ -37,9 +52,17 @@ class Locking:
         except BaseException as error:
             hold.end()
             halt_thread(error)
+            if isinstance(error, LockTaken) and loop is not None:
+                error.args = (f"{error}; {_USE_AIO}",)
             if isinstance(error, InterrexError) and self._wait.life.is_unused():
                 error.add_note("Call start() first. With candidate=False, the first lock does so.")
             raise
+
+    def _refuse_deadlock(self, loop: object) -> None:
+        life, key = self._wait.life, self._arguments.key
+        held = (it for it in life.locks.copy() if isinstance(it, Lock) and it.tickets)
+        if any(it.key == key and it.loop is loop for it in held):
+            raise InterrexError(f"{life.name}: the lock {key!r} would never be free; {_USE_AIO}")
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         hold, leadership = self._held.pop()
@@ -103,7 +126,8 @@ class ThreadLocks:
             On entry: the backend did not answer.
         InterrexError
             On entry: the election is stopped (code ``"STOPPED"``), the backend has no locks
-            (``"UNSUPPORTED"``), or the calling code holds this key and would wait (``"STATE"``).
+            (``"UNSUPPORTED"``), or the wait could never end, because the calling code or a task of
+            its event loop holds this key (``"STATE"``). Under asyncio, use `interrex.aio`.
         LeadershipLost
             The lock was lost before the block was over. An exception of the block wins, with this
             one at the end of its chain.

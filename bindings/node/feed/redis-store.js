@@ -6,6 +6,7 @@ const { createHash, randomUUID } = require('node:crypto');
 const { setImmediate: nextTurn } = require('node:timers/promises');
 const { refusal } = require('../common/arguments.js');
 const { configError, hasCode } = require('../common/error.js');
+const { bindSocketTimeout } = require('../common/socket-timeout.js');
 const fences = require('../fence/redis.js');
 const { withTexts } = require('../fence/texts.js');
 const tokens = require('../fence/token.js');
@@ -48,6 +49,7 @@ class RedisStore {
     // The prototype's, because the queue may be a view, whose own method is fenced.
     const recording = library.withClient(this.#recorder());
     this.#addBulk = Object.getPrototypeOf(queue).addBulk.bind(recording);
+    Promise.resolve(library.client()).then(bindSocketTimeout, () => {}); // the queue reports its failure
   }
 
   /** Each call comes back as the id of its job, so overlapping bulks cannot be confused. */

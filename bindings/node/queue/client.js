@@ -3,6 +3,7 @@
 // and the leader's token beside its own keys and arguments. Everything else goes through as it is. It knows no queue:
 // which scripts add, `fence` is told.
 
+const { bindSocketTimeout } = require('../common/socket-timeout.js');
 const fences = require('../fence/redis.js');
 const { refusal } = require('../fence/token.js');
 const { execute } = require('./execute.js');
@@ -16,6 +17,7 @@ const SUFFIX = ':fenced';
  * resource and the token, as text, under which something is added whose first key that is; or it throws.
  */
 function fence(client, scripts, stands) {
+  bindSocketTimeout(client);
   for (const [name, { lua, numberOfKeys }] of scripts) {
     client.defineCommand(name + SUFFIX, {
       lua: fences.before(lua),

@@ -126,6 +126,7 @@ pytest_files() {
         case $file in # their cases wait for leases and schedules
         */test_production.py) options=(-n 7 --maxschedchunk 1) ;;
         */test_blue_green.py) options=(-n 3) ;;
+        */test_producer_guide.py) options=(-n 3 --maxschedchunk 1) ;;
         */test_managed_failover.py) options=(-n 8 --maxschedchunk 1 -rfEP) ;;
         */test_beside_plain.py) options=(-n 3 --maxschedchunk 1 -rfEP) ;;
         esac

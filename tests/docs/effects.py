@@ -54,10 +54,10 @@ ORDER_HAS_JOB = Effect(
 ONE_LEADS = Effect(r"\A\S+ leads, term \d+\n\Z")
 STEP = Effect(r"^a step of leader-only work, with token Token\(term=(?P<term>\d+)")
 QUEUED = Effect(
-    r"^added (\w+)$",
+    r"^added (\d+)$",
     lambda client, found: (
-        client.lrange("bull:invoices:wait", 0, -1) == [found[1]]
-        and '"customer":' in client.hget(f"bull:invoices:{found[1]}", "data")
+        client.lrange("bull:emails:wait", 0, -1) == [f"remind-{found[1]}"]
+        and not client.exists("due")
     ),
 )
 CONSUMED = Effect(
@@ -84,7 +84,6 @@ EFFECTS: dict[str, list[Effect]] = {
         )
     ],
     "docs/guides/bull.md js": [QUEUED],
-    "docs/guides/bull.md python": [QUEUED],
     "docs/languages/c.md c": [LEADS],
     "docs/guides/calls.md js": [Effect(r"\Arefreshed eu\n\Z")],
     "docs/guides/calls.md python": [Effect(r"\Arefreshed eu\n\Z")],

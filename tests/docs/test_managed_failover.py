@@ -17,9 +17,9 @@ import uuid
 
 import pytest
 from managed_redis import READONLY, SILENT, ManagedRedis
-from pages import ROOT, producer_files
+from pages import ROOT, producer_files, producer_table
 from redis import RedisError
-from test_producer_guide import BULL, Process, Site, build, jobs_in_redis, until
+from test_producer_guide import BULL, Process, Site, build, bull_options, jobs_in_redis, until
 from test_production import PROGRAMS, Deployment
 
 pytestmark = pytest.mark.timeout(400)
@@ -107,8 +107,8 @@ new (require('bullmq').Worker)('%(queue)s', %(handler)s, { connection })
   .on('error', (error) => console.log(error.message));
 """
 BULL_WORKER = """
-const recovery = { %(settings)s };
-new (require('bull'))('%(queue)s', process.env.REDIS_URL, { redis: %(bull_settings)s })
+const [url, recovery] = [process.env.REDIS_URL, { %(settings)s }];
+new (require('bull'))('%(queue)s', url, %(bull_options)s)
   .on('error', (error) => console.log(error.message))
   .process('*', %(handler)s);
 """
@@ -116,13 +116,14 @@ new (require('bull'))('%(queue)s', process.env.REDIS_URL, { redis: %(bull_settin
 
 def node_worker(queue, program=NODE_WORKER):
     settings = NODE_SETTINGS.search(PROGRAMS["Node.js"].text)[0]
-    bull_settings = re.search(r"redis: (.*) }\),", producer_files(BULL)["app.module.ts"])[1]
-    parts = {"settings": settings, "bull_settings": bull_settings, "handler": PRINT_JOB}
+    parts = {"settings": settings, "bull_options": bull_options(), "handler": PRINT_JOB}
     return ["node", "-e", program % {"queue": queue, **parts}]
 
 
 def python_worker(queue):
-    return [sys.executable, "-c", producer_files()["worker.py"].replace('"emails"', repr(queue))]
+    files = producer_files()
+    program = files["worker.py"].replace("from connection import connect", files["connection.py"])
+    return [sys.executable, "-c", program.replace('"emails"', repr(queue))]
 
 
 def sent_by(worker):
@@ -275,10 +276,16 @@ def test_celery_resumes(task_seconds, kinds, managed, tmp_path):
 
 @each_sequence
 @pytest.mark.parametrize("library", ["bullmq", "bull"] if IN_FULL else ["bullmq"])
-def test_the_producer_and_its_workers_resume(library, kinds, managed, tmp_path):
+def test_the_producer_and_its_workers_resume(library, kinds, managed, own_postgres, tmp_path):
+    own_postgres.say(producer_table())
+    own_postgres.say(
+        "INSERT INTO reminders (customer, due_at) SELECT 'ada', now() + n * interval '0.5 s' "
+        "FROM generate_series(1, 800) AS n"
+    )
+    variables = {"REDIS_URL": managed.url, "DATABASE_URL": own_postgres.url}
     folder = tmp_path / "shop"
     build(producer_files(BULL if library == "bull" else None), folder, checks_types=False)
-    with Site(folder, {"REDIS_URL": managed.url}, lambda: jobs_in_redis(managed.primary)) as site:
+    with Site(folder, variables, lambda: jobs_in_redis(managed.primary)) as site:
         site.end_traffic()  # it calls the replicas in turn, so their timeouts would add up
         site.add_replicas(2)
         if library == "bull":

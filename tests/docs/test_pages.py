@@ -21,6 +21,7 @@ from effects import EFFECTS, effect_of, row_of
 from pages import (
     BLOCKS,
     LANGUAGES,
+    PRODUCER_GUIDE,
     PRODUCTION,
     ROOT,
     Block,
@@ -38,7 +39,7 @@ EXAMPLES = sorted([*ROOT.glob("examples/node/*"), *ROOT.glob("examples/python/*.
 PROGRAMS = [*(it for it in programs(*SUFFIXES) if not it.file and it.page != PRODUCTION), *EXAMPLES]
 # How a program names its election, in each language.
 NAME = re.compile(r"(?:name: '|(?:Election|Partitions)\(\s*\"|\"name\", \")([\w-]+)['\"]")
-ENDLESS = re.compile(r"setInterval\(|while True:|(election|group)\.(run|every)\(")
+ENDLESS = re.compile(r"setInterval\(|while True:|(election|group)\.(run|every|poll)\(")
 ENDS_ITSELF = re.compile(r"\.stop\(\)|await using")
 
 
@@ -232,6 +233,7 @@ def test_every_block_is_in_a_language_that_is_looked_at() -> None:
         "core/INTERNALS.md",
         "docs/guides/fencing.md",
         "docs/guides/outbox.md",
+        PRODUCER_GUIDE,
         PRODUCTION,
     )
     assert [str(b) for b in BLOCKS if b.language == "sql" and b.page not in run] == []

@@ -16,7 +16,7 @@ import subprocess
 import pytest
 from conftest import RedisServer
 from deploy import assert_survives_deploy, with_work
-from pages import ROOT, applications, run_to_its_end
+from pages import PRODUCER_GUIDE, ROOT, applications, producer_table, run_to_its_end
 
 NESTS = ["10", "11", "12"] if os.environ.get("INTERREX_TESTS") == "all" else ["12"]
 APPLICATIONS = applications()
@@ -114,6 +114,15 @@ def nest(request: pytest.FixtureRequest, packed: pathlib.Path) -> Nest:
     return nest
 
 
+@pytest.fixture
+def database(name: str, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Gives the applications of the guide to producers their table."""
+    if name.startswith(PRODUCER_GUIDE):
+        server = request.getfixturevalue("shared_postgres")
+        server.say(f"DROP TABLE IF EXISTS reminders; {producer_table()}")
+        monkeypatch.setenv("DATABASE_URL", server.url)
+
+
 def test_there_are_applications() -> None:
     assert len(APPLICATIONS) >= 5
     assert RUNNABLE
@@ -132,6 +141,7 @@ def test_and_with_strict_ones(nest: Nest) -> None:
 
 @pytest.mark.parametrize("sent", [signal.SIGTERM, signal.SIGINT], ids=lambda sent: sent.name)
 @pytest.mark.parametrize("name", RUNNABLE)
+@pytest.mark.usefixtures("database")
 def test_an_application_ends_at_a_signal_and_gives_its_leadership_up(
     nest: Nest, name: str, sent: signal.Signals, shared_redis: RedisServer, tmp_path: pathlib.Path
 ) -> None:
@@ -158,6 +168,7 @@ def test_an_application_ends_at_a_signal_and_gives_its_leadership_up(
 
 
 @pytest.mark.parametrize("name", [name for name in APPLICATIONS if name not in dict(TESTS)])
+@pytest.mark.usefixtures("database")
 def test_an_application_does_its_work(
     nest: Nest, name: str, shared_redis: RedisServer, tmp_path: pathlib.Path
 ) -> None:

@@ -1,11 +1,15 @@
-"""The programs of docs/guides/bull.md, as printed: three replicas and a worker go through a rolling
-deploy, a kill and a frozen leader. test_pages_nest.py runs the guide's unit test.
+"""The producers of the README and of docs/guides/bull.md, as printed: three replicas go through a
+slow query, a deploy, a kill, a freeze, a lost database and a restart of the queue's store, and each
+item gets one job. test_pages_nest.py runs the guide's unit test.
 
-The only edits turn the links between members off, and bind the web server to the loopback address.
+The only edits give addresses, turn the links between members off, and bind the web server to the
+loopback address. Each replica has its own routes to the servers, on which the faults happen.
 """
 
+import asyncio
 import contextlib
 import http.client
+import itertools
 import json
 import os
 import re
@@ -15,22 +19,41 @@ import subprocess
 import sys
 import threading
 import time
+import types
 from typing import NamedTuple
 
 import pytest
 from conftest import LIMIT, free_port
-from pages import PRODUCER_GUIDE, ROOT, blocks_of, producer_files
-from redis import Redis
+from pages import PRODUCER_GUIDE, ROOT, applications, blocks_of, producer_files, producer_table
+from private_servers import RedisServer, suspend
+from redis import Redis, ResponseError
+from route import Route
 
-BULL, POSTGRES = "With @nestjs/bull", "On PostgreSQL"
+IN_FULL = os.environ.get("INTERREX_TESTS") == "all"
+BULL, POSTGRES, LOCK = "With @nestjs/bull", "On PostgreSQL", "A lock in the worker"
 # The section whose diff each case applies.
-CASES = {"bullmq": None}
-if os.environ.get("INTERREX_TESTS") == "all":
-    CASES |= {"bull": BULL, "postgres": POSTGRES}
+CASES = {"bullmq": LOCK}
+if IN_FULL:
+    CASES |= {"bull": BULL, "postgres": POSTGRES, "python": None}
 EDITS = {
-    "app.module.ts": ("name: 'mailer'", "links: 'off', name: 'mailer'"),
-    "main.ts": ("?? 3000", "?? 3000, '127.0.0.1'"),
+    "name: 'mailer'": "links: 'off', name: 'mailer'",
+    "name: 'shop-api'": "links: 'off', name: 'shop-api'",
+    'Election("mailer"': 'Election("mailer", links="off"',
+    'Election("customers"': 'Election("customers", links="off"',
+    "?? 3000": "?? 3000, '127.0.0.1'",
+    "Redis('redis://localhost')": "Redis(process.env.DATABASE_URL ?? '')",
+    "'redis://localhost'": "process.env.REDIS_URL",
 }
+# The run is too short to repay the CPU time of the optimizing compiler.
+NEST = ["node", "--no-opt", "main.js"]
+# That of `nest new`, which has no shutdown hooks.
+README_MAIN = """
+import { NestFactory } from '@nestjs/core';
+import { RemindersModule } from './reminders.module.js';
+await (await NestFactory.create(RemindersModule)).listen(process.env.PORT ?? 3000);
+"""
+# The three steps of a pass, as they look on a route.
+READ, ADD, MARK = rb"zrangebyscore|FROM reminders", rb"remind-\d", rb"zrem\r|UPDATE reminders"
 JOB_KEY = re.compile(r"bull:emails:(\d+|(?:remind|welcome)-[^:]+)")
 # Python cannot consume Bull 4's jobs.
 BULL_WORKER = """
@@ -81,7 +104,7 @@ def install_fence(server):
 
 
 def build(files, folder, checks_types):
-    """Makes a project with Nest 12's locked packages, which it shares with test_pages_nest.py."""
+    """Makes a project with Nest 12's locked packages, without the scheduler: no poll needs it."""
     locked = ROOT / "nestjs-module/smoke/locked.sh"
     subprocess.run([locked, "../../tests/nest-apps/12"], check=True)
     modules = folder / "node_modules"
@@ -89,13 +112,15 @@ def build(files, folder, checks_types):
     shutil.copytree(ROOT / "nestjs-module/dist", ours / "dist")
     shutil.copy(ROOT / "nestjs-module/package.json", ours)
     (modules / "interrex").symlink_to(ROOT)
-    for package in (ROOT / "tests/nest-apps/12/node_modules").iterdir():
-        if "interrex" not in package.name:
-            (modules / package.name).symlink_to(package)
+    (modules / "@nestjs").mkdir()
+    installed = ROOT / "tests/nest-apps/12/node_modules"
+    for package in [*installed.iterdir(), *installed.glob("@nestjs/*")]:
+        name = package.relative_to(installed).as_posix()
+        if "interrex" not in name and name not in ("@nestjs", "@nestjs/schedule"):
+            (modules / name).symlink_to(package)
     for name, text in files.items():
-        if name in EDITS:
-            assert text.count(EDITS[name][0]) == 1, name
-            text = text.replace(*EDITS[name])
+        for old, new in EDITS.items():
+            text = text.replace(old, new)
         (folder / name).write_text(text, "utf-8")
     (folder / "package.json").write_text('{ "type": "module" }')
     settings = {
@@ -106,9 +131,9 @@ def build(files, folder, checks_types):
     subprocess.run(["node", modules / "typescript/bin/tsc"], cwd=folder, check=True)
 
 
-def until(look):
+def until(look, seconds=30):
     """Waits for longer than `eventually` does, because a steady lease may have to run out."""
-    deadline = time.monotonic() + 30 + LIMIT
+    deadline = time.monotonic() + seconds + LIMIT
     while not (found := look()):
         assert time.monotonic() < deadline, "it did not happen"
         time.sleep(0.2)
@@ -126,14 +151,6 @@ class Process(subprocess.Popen):
     def output(self):
         return self.log.read_text("utf-8")
 
-    def term(self):
-        """The last term in which it has led, or 0."""
-        return max(map(int, re.findall(r"now the leader \(term (\d+)", self.output())), default=0)
-
-    def is_frozen(self):
-        assert self.poll() is None
-        return os.waitid(os.P_PID, self.pid, os.WSTOPPED | os.WNOHANG | os.WNOWAIT) is not None
-
     def end(self):
         self.kill()
         self.wait()
@@ -143,8 +160,9 @@ class Process(subprocess.Popen):
 class Site(contextlib.ExitStack):
     """The processes, and a load balancer that keeps calling each replica in service."""
 
-    def __init__(self, folder, variables, jobs):
+    def __init__(self, folder, variables, jobs, has_signups=True):
         super().__init__()
+        self.has_signups = has_signups
         self.folder, self.variables, self.jobs = folder, variables, jobs
         self.started, self.serving, self.answers = [], [], []
         self.balancing, self.ended = threading.Lock(), threading.Event()
@@ -152,17 +170,18 @@ class Site(contextlib.ExitStack):
         self.balancer.start()
         self.callback(self.end_traffic)
 
-    def start(self, *command):
-        process = Process(command, self.folder / f"{len(self.started)}.log", self.variables)
+    def start(self, *command, **variables):
+        log = self.folder / f"{len(self.started)}.log"
+        process = Process(command, log, self.variables | variables)
         self.started.append(process)
         self.callback(process.end)
         return process
 
+    def start_replica(self):
+        return self.start(*NEST)
+
     def add_replicas(self, count):
-        freeze = ROOT / "tests/docs/freeze-in-add.cjs"
-        # The run is too short to repay the CPU time of the optimizing compiler.
-        replicas = [self.start("node", "--no-opt", "-r", freeze, "main.js") for _ in range(count)]
-        for replica in replicas:
+        for replica in [self.start_replica() for _ in range(count)]:
             until(lambda it=replica: self.listens(it))
             self.serve(replica)
 
@@ -184,7 +203,7 @@ class Site(contextlib.ExitStack):
             self.answers.append(f"{replica.log.name}: {error!r}")
 
     def balance(self):
-        while not self.ended.wait(0.5):
+        while self.has_signups and not self.ended.wait(0.5):
             with self.balancing:
                 for replica in self.serving:
                     self.sign_up(replica)
@@ -196,79 +215,223 @@ class Site(contextlib.ExitStack):
     def serve(self, replica):
         with self.balancing:
             self.serving.append(replica)
-            self.sign_up(replica)
+            if self.has_signups:
+                self.sign_up(replica)
 
     def withdraw(self, replica):
         with self.balancing:
             self.serving.remove(replica)
 
+
+class Table:
+    """The guide's reminders."""
+
+    def __init__(self, server):
+        self.server = server
+        server.say(producer_table())
+
+    def insert(self, ids):
+        rows = ", ".join(f"({id}, 'customer{id % 2}', now())" for id in ids)
+        self.server.say(f"INSERT INTO reminders OVERRIDING SYSTEM VALUE VALUES {rows}")
+
+    def is_done(self):
+        return not self.server.say("SELECT id FROM reminders WHERE NOT queued")
+
+
+class SortedSet:
+    """The README's reminders."""
+
+    def __init__(self, server):
+        self.server = server
+
+    def insert(self, ids):
+        self.server.call("ZADD", "due", *(word for id in ids for word in ("0", str(id))))
+
+    def is_done(self):
+        return self.server.call("ZCARD", "due") == ":0"
+
+
+class Producers(Site):
+    """Three replicas, and the faults. Each fault meets a batch of its own."""
+
+    def __init__(self, folder, store, items, command=NEST, has_signups=True):
+        self.is_postgres = not isinstance(store, RedisServer)
+        variables = {"REDIS_URL": store.url}
+        if self.is_postgres:
+            variables = {"DATABASE_URL": store.url, "INTERREX_URL": f"{store.url}?schema=interrex"}
+        read = jobs_in_postgres if self.is_postgres else jobs_in_redis
+        super().__init__(folder, variables, lambda: read(store), has_signups)
+        self.store, self.items, self.command = store, items, command
+        self.ids, self.numbers = [], itertools.count(1)
+
+    def start_replica(self):
+        database = self.enter_context(Route(self.items.server))
+        queue = database if self.is_postgres else self.enter_context(Route(self.store))
+        replica = self.start(*self.command, DATABASE_URL=database.url, REDIS_URL=queue.url)
+        replica.database, replica.queue = database, queue
+        return replica
+
+    def listens(self, replica):
+        return super().listens(replica) if self.command is NEST else replica.queue.requests
+
+    def leader(self):
+        """The replica that makes the next pass."""
+        before = {it: it.database.count(READ) for it in self.serving}
+        return until(lambda: [it for it in before if it.database.count(READ) > before[it]])[0]
+
+    def make_due(self):
+        batch = list(itertools.islice(self.numbers, 4))
+        self.ids += batch
+        self.items.insert(batch)
+        return batch
+
+    def interrupt(self, route, step):
+        """Holds a pass at this step, with a new batch due."""
+        route.hold(step)
+        batch = self.make_due()
+        until(route.held.is_set)
+        return batch
+
+    def finish(self, batch, seconds=30):
+        """Waits until all is marked, and returns the terms that added the batch's jobs."""
+        until(self.items.is_done, seconds)
+        terms = {job.id: job.term for job in self.jobs() if job.name == "remind"}
+        assert terms.keys() == {f"remind-{id}" for id in self.ids}
+        return [terms[f"remind-{id}"] for id in batch]
+
+    def adds(self, batch):
+        """How often each job was sent. In the queue, its id would hide a repetition."""
+        routes = [it.queue for it in self.started if hasattr(it, "queue")]
+        return [sum(it.count(rb"remind-%d(?!\d)" % id) for it in routes) for id in batch]
+
     def stop(self, replica):
-        self.withdraw(replica)
         replica.terminate()
-        assert replica.wait(LIMIT) in (0, -signal.SIGTERM)  # Nest raises the signal again
+        self.await_exit(replica)
 
-    def producer(self):
-        """Waits until a replica in service has the latest term, and has added a job in it."""
+    def await_exit(self, replica):
+        assert replica.wait(LIMIT) in (0, -signal.SIGTERM)  # it raises the signal again
 
-        def find():
-            leader = max(self.started, key=Process.term)
-            is_ready = leader in self.serving and leader.term() in {it.term for it in self.jobs()}
-            return leader if is_ready else None
+    def slow_query(self):
+        route = self.leader().database
+        batch = self.interrupt(route, READ)
+        reads = route.count(READ)
+        time.sleep(3)  # a timer would begin further passes
+        assert route.count(READ) == reads
+        route.release()
+        self.finish(batch)
+        assert self.adds(batch) == [1] * len(batch)
 
-        return until(find)
+    def deploy(self):
+        old = self.leader()
+        self.withdraw(old)
+        batch = self.interrupt(old.database, MARK)
+        old.terminate()
+        time.sleep(1)  # a shutdown that did not wait would hand over
+        old.database.release()
+        self.await_exit(old)
+        self.add_replicas(1)
+        assert len(set(self.finish(batch))) == 1
+        assert self.adds(batch) == [1] * len(batch)
+
+    def kill(self):
+        """It dies between an add and its mark, so the successor adds that job again."""
+        killed = self.leader()
+        self.withdraw(killed)
+        batch = self.interrupt(killed.database, MARK)
+        killed.kill()
+        killed.database.release(is_delivered=False)
+        self.add_replicas(1)
+        assert len(set(self.finish(batch))) == 2
+        assert sorted(self.adds(batch)) == [1, 1, 1, 2]
+
+    def freeze(self):
+        """Its add has passed every check in the process, so only the store can refuse it."""
+        frozen = self.leader()
+        self.withdraw(frozen)
+        batch = self.interrupt(frozen.queue, ADD)
+        suspend(frozen)
+        self.finish(batch)
+        frozen.queue.release()
+        until(lambda: any(b"may write no more" in it for it in frozen.queue.replies))
+        frozen.send_signal(signal.SIGCONT)
+        self.serve(frozen)
+        return frozen
+
+    def lose_database(self, refusal=None, seconds=30):
+        cut_off = self.leader()
+        self.withdraw(cut_off)  # on PostgreSQL its routes lose their queue too
+        cut_off.database.cut(refusal)
+        batch = self.make_due()
+        self.finish(batch, seconds)
+        assert cut_off.queue.count(rb"remind-%d(?!\d)" % batch[0]) == 0
+        cut_off.database.restore()
+        self.serving.append(cut_off)
+
+    def restart_store(self):
+        route = self.leader().queue
+        batch = self.interrupt(route, ADD)
+        self.store.kill()
+        route.release(is_delivered=False)
+        self.store.restart()
+        self.finish(batch)
+
+    def go_through_faults(self, **loss):
+        self.finish(self.make_due())  # Python sends its first add again, with the script
+        self.slow_query()
+        self.deploy()
+        self.kill()
+        self.thawed = self.freeze()
+        self.lose_database(**loss)
+
+    def end_with_the_thawed_replica(self):
+        """It has survived its rejection, and can lead again."""
+        assert [it.poll() for it in self.serving] == [None] * 3
+        for other in self.serving:
+            if other is not self.thawed:
+                self.stop(other)
+        self.finish(self.make_due())
+        self.stop(self.thawed)
+
+
+@pytest.mark.timeout(600)
+def test_the_producer_of_the_readme_gives_each_item_one_job(own_redis, tmp_path):
+    own_redis.keep_writes()
+    files = applications()["README.md: A queue producer in NestJS"] | {"main.ts": README_MAIN}
+    build(files, tmp_path / "shop", checks_types=True)
+    # ioredis retries for minutes before five passes have failed. So the quick run imitates a proxy
+    # that has lost its server.
+    loss = {"seconds": 300} if IN_FULL else {"refusal": b"-ERR no upstream host\r\n"}
+    with Producers(tmp_path / "shop", own_redis, SortedSet(own_redis), has_signups=False) as site:
+        site.add_replicas(3)
+        site.go_through_faults(**loss)
+        site.restart_store()
+        site.end_with_the_thawed_replica()
+        assert own_redis.call("LLEN", "bull:emails:wait") == f":{len(site.ids)}"
 
 
 @pytest.mark.timeout(400)
 @pytest.mark.parametrize("case", CASES)
-def test_the_producer_survives_a_deploy_a_kill_and_a_freeze(case, request, tmp_path):
-    is_postgres = CASES[case] == POSTGRES
-    server = request.getfixturevalue("own_postgres" if is_postgres else "own_redis")
-    variables = {"DATABASE_URL" if is_postgres else "REDIS_URL": server.url}
-    read = jobs_in_postgres if is_postgres else jobs_in_redis
-    if is_postgres:
-        variables["INTERREX_URL"] = f"{server.url}?schema=interrex"
-        install_fence(server)
+def test_the_producer_of_the_guide_gives_each_row_one_job(case, own_postgres, request, tmp_path):
+    if case == "postgres":
+        store = own_postgres
+        install_fence(store)
+    else:
+        store = request.getfixturevalue("own_redis")
+        store.keep_writes()
     folder = tmp_path / "shop"
     # test_pages_nest.py checks the types of the others, which also compile with BullMQ 5.
-    build(producer_files(CASES[case]), folder, checks_types=is_postgres)
+    build(producer_files(CASES[case]), folder, checks_types=case == "postgres")
+    producer = [sys.executable, "producer.py"] if case == "python" else NEST
+    consumer = ["node", "-e", BULL_WORKER] if case == "bull" else [sys.executable, "worker.py"]
 
-    with Site(folder, variables, lambda: read(server)) as site:
+    with Producers(folder, store, Table(own_postgres), producer, producer is NEST) as site:
         site.add_replicas(3)
-        command = ["node", "-e", BULL_WORKER] if case == "bull" else [sys.executable, "worker.py"]
-        worker = site.start(*command)
-
-        # The deploy begins with the leader, so that it has at least one handover.
-        first = site.producer()
-        for old in sorted(site.serving, key=lambda it: it is not first):
-            site.add_replicas(1)
-            site.stop(old)
-            site.producer()
-
-        killed = site.producer()
-        site.withdraw(killed)
-        killed.kill()
-        site.add_replicas(1)
-
-        frozen = site.producer()
-        site.withdraw(frozen)
-        frozen.send_signal(signal.SIGWINCH)
-        until(frozen.is_frozen)
-        successor = site.producer()
-        refusal = f"term {frozen.term()} may write no more"
-        frozen.send_signal(signal.SIGCONT)
-        until(lambda: refusal in frozen.output())
-        site.serve(frozen)
-
-        # It has survived the rejection, and can lead again.
-        for other in [it for it in site.serving if it not in (frozen, successor)]:
-            site.stop(other)
-        site.stop(successor)
-        assert site.producer() is frozen
-        site.stop(frozen)
+        worker = site.start(*consumer)
+        site.go_through_faults()
         site.end_traffic()
 
         jobs = site.jobs()
-        assert set(site.answers) == {201}
+        assert set(site.answers) == ({201} if site.has_signups else set())
         assert [job.term for job in jobs if job.name == "welcome"] == [None] * len(site.answers)
 
         def sent():
@@ -282,5 +445,58 @@ def test_the_producer_survives_a_deploy_a_kill_and_a_freeze(case, request, tmp_p
         terms = [term_of[id] for id, name in sent() if name == "remind"]
         assert terms == sorted(terms)
         assert len(set(terms)) >= 5
+        # A worker repeats a job whose end a restart has cut off, so it ends before that.
         worker.terminate()
         assert worker.wait(10 + LIMIT) in (0, -signal.SIGALRM)  # its alarm ends a hanging close()
+
+        site.restart_store()
+        site.end_with_the_thawed_replica()
+
+
+def bull_options():
+    """The guide's options for Bull 4, as JavaScript that needs `url` and `recovery`."""
+    module = producer_files(BULL)["app.module.ts"]
+    return re.search(r"(?s)BullModule\.forRoot\((\{.*?\n    \})\)", module)[1]
+
+
+def test_bull_encrypts_its_password_for_a_tls_url(request, tmp_path):
+    subprocess.run([ROOT / "nestjs-module/smoke/locked.sh", "../../tests/nest-apps/12"], check=True)
+    subprocess.run([ROOT / "tests/support/certificates", tmp_path], check=True)
+    server = RedisServer(tmp_path, tls=True)
+    request.addfinalizer(server.end)
+    server.call("CONFIG", "SET", "requirepass", "made-up-secret")
+    with Route(types.SimpleNamespace(port=server.tls_port, url=server.tls_url)) as route:
+        program = f"""
+            const [url, recovery] = [process.argv[1], {{}}];
+            const options = {bull_options()};
+            const queue = new (require('bull'))('emails', url, options); // as @nestjs/bull does
+            queue.add({{}}).then(() => queue.close());"""
+        subprocess.run(
+            ["node", "-e", program, route.url.replace("//", "//:made-up-secret@")],
+            cwd=ROOT / "tests/nest-apps/12",
+            env={**os.environ, "NODE_EXTRA_CA_CERTS": str(tmp_path / "ca.pem")},
+            check=True,
+            timeout=LIMIT,
+        )
+        assert route.count(b"made-up-secret") == 0
+    with Redis(port=server.port, password="made-up-secret") as client:
+        assert client.llen("bull:emails:wait") == 1
+
+
+def test_the_python_client_reconnects_after_the_readonly_of_redis_6(own_redis):
+    """The script imitates Redis 6, which wraps the error of a script in ERR."""
+    refusal = "ERR Error running script: -READONLY You can't write against a read only replica."
+    script = "return redis.call('INCR', 'calls') == 2 or redis.error_reply(ARGV[1])"
+    names = {}
+    exec(producer_files()["connection.py"], names)
+
+    async def call():
+        async with names["connect"](own_redis.url) as client:
+            first = await client.client_id()
+            assert await client.eval(script, 0, refusal)
+            assert await client.client_id() != first
+            with pytest.raises(ResponseError, match="another error"):
+                await client.eval(script, 0, "ERR another error")
+            assert await client.get("calls") == "3"
+
+    asyncio.run(call())

@@ -78,22 +78,33 @@ async function handOver(member) {
   await member.setEligible(true);
 }
 
-/** The producer adds fenced jobs, also after a handover. On a standby it adds none, and the plain queue still works. */
-async function addsReminders(file, module) {
-  await boot((await load(file))[module]);
+/**
+ * The producer adds a fenced job for what is due, also after a handover. On a standby it adds none, and the plain queue still works.
+ * `makeDue` stores the reminder of an id, and the ids count from 1.
+ */
+async function addsReminders(makeDue) {
   const queue = app.get(getQueueToken('emails'));
-  await until(async () => (await queue.getWaitingCount()) >= 2);
-  const [{ name, data, opts }] = await queue.getWaiting();
-  assert.deepEqual([name, data, opts.interrex.term], ['remind', { customer: 7 }, service.term]);
+  await makeDue(1);
+  await until(() => queue.getJob('remind-1'));
+  const { name, opts } = await queue.getJob('remind-1');
+  assert.deepEqual([name, opts.interrex.term], ['remind', service.term]);
 
   await service.setEligible(false);
-  const added = await queue.getWaitingCount();
-  const { Reminders } = await load(file === 'app.module.js' ? 'reminders.js' : file);
-  await app.get(Reminders).poll();
+  await makeDue(2);
   await queue.add('welcome', {});
-  assert.equal(await queue.getWaitingCount(), added + 1);
+  assert.equal(await queue.getWaitingCount(), 2);
   await service.setEligible(true);
-  await until(async () => (await queue.getWaitingCount()) >= added + 3);
+  await until(() => queue.getJob('remind-2'));
+  assert.equal((await queue.getJob('remind-2')).opts.interrex.term, service.term);
+}
+
+async function pollsTable() {
+  await boot((await load('app.module.js')).AppModule);
+  const db = app.get((await import('pg')).Pool);
+  await addsReminders(() => db.query("INSERT INTO reminders VALUES (DEFAULT, 'ada', now())"));
+  await service.setEligible(false);
+  assert.equal((await db.query('SELECT FROM reminders WHERE queued')).rowCount, 2);
+  await db.end();
 }
 
 /** Three instances of the tutorial's application. The last is `app`. */
@@ -148,11 +159,18 @@ async function feedsStream() {
 }
 
 const EFFECTS = {
-  'README.md: A queue producer in NestJS': () =>
-    addsReminders('reminders.module.js', 'RemindersModule'),
+  async 'README.md: A queue producer in NestJS'() {
+    const { Reminders, RemindersModule } = await load('reminders.module.js');
+    await boot(RemindersModule);
+    const { redis } = app.get(Reminders);
+    await addsReminders((id) => redis.zadd('due', 0, id));
+    await service.setEligible(false);
+    assert.equal(await redis.zcard('due'), 0);
+    await redis.quit();
+  },
 
   async 'README.md: A cron job in NestJS'() {
-    const { RemindersModule } = await load('reminders.module.js');
+    const { Reminders, RemindersModule } = await load('reminders.module.js');
     const { BillingModule } = await load('billing.module.js');
     class Root {}
     Module({ imports: [RemindersModule, BillingModule] })(Root);
@@ -166,12 +184,14 @@ const EFFECTS = {
       assert.match(await (await get('status')).text(), /<html/);
       await until(async () => (await firstEvent('status')).includes('"Invoices.send"'));
     }
+    const clients = all.map((one) => one.get(Reminders).redis);
     const leader = all.find((one) => one.get(LeaderElectionService).isLeader());
     await leader.close();
     const before = printed.length;
     await until(() => printed.length > before);
     app = { close() {} };
     await closeAll(all.filter((one) => one !== leader));
+    for (const client of clients) client.disconnect();
     const ticks = printed.map((line) => Date.parse(line.replace('sending invoices for ', '')));
     assert.deepEqual(ticks, [...new Set(ticks)]);
     for (const tick of ticks) assert.equal(tick % 5000, 0);
@@ -184,9 +204,9 @@ const EFFECTS = {
     await feedsStream();
   },
 
-  'docs/guides/bull.md: In NestJS': () => addsReminders('app.module.js', 'AppModule'),
+  'docs/guides/bull.md: In NestJS': pollsTable,
 
-  'docs/guides/bull.md: With @nestjs/bull': () => addsReminders('app.module.js', 'AppModule'),
+  'docs/guides/bull.md: With @nestjs/bull': pollsTable,
 
   async 'docs/guides/feeds.md: In NestJS'() {
     await boot((await load()).OrdersModule);

@@ -54,24 +54,23 @@ claim 'make add' user interrex "$(printed 'make add')"
 cp "$work/said" "$work/output"
 claim 'it shows its progress' grep -q 'Interrex 60%' "$work/output"
 claim 'its Nest module equals the one whose types were checked' diff -r nestjs-module/dist "$home/shop/node_modules/@interrex/nestjs/dist"
-claim 'the scheduler' user shop "$(inline 'npm install @nestjs/schedule')"
 claim 'the queue packages' user shop "$(inline 'npm install @nestjs/bullmq')"
 claim "the producer's module" user shop "$(inline 'npx nest generate module reminders'); cp ../producer.ts $(inline src/reminders)"
+claim 'the producer compiles without the scheduler' user shop "$(inline 'npm run build')"
+claim 'the scheduler' user shop "$(inline 'npm install @nestjs/schedule')"
 claim "the job's module" user shop "$(inline 'npx nest generate module billing'); cp ../cron.ts $(inline src/billing)"
 claim 'the application compiles' user shop "$(inline 'npm run build')"
 
 producer() { user shop "echo \$\$ >$1.pid; exec env $confined $(inline PORT= | sed 's/=[0-9]*/=0/') >$1.log 2>&1" & }
-waiting() { # the README's command, on this Redis
-    local command
-    read -ra command <<<"$(inline 'redis-cli ')"
-    "${command[0]}" -p "$port" "${command[@]:1}"
-}
+redis() { bash -c "$(inline "redis-cli $1" | sed "s/redis-cli/& -p $port/")"; } # the README's command, on this Redis
+waiting() { redis LLEN; }
 adds_jobs() { # adds_jobs INSTANCE: it leads, and two more jobs arrive
     local wanted=
     for _ in $(seq 600); do
         if grep -q 'is now the leader' "$home/shop/$1.log"; then
             wanted=${wanted:-$(($(waiting) + 2))}
             [ "$(waiting)" -lt "$wanted" ] || return 0
+            redis ZADD >/dev/null
         fi
         sleep 0.1
     done
@@ -80,7 +79,7 @@ adds_jobs() { # adds_jobs INSTANCE: it leads, and two more jobs arrive
 }
 terms_ascend() { # each of the three leaders has added jobs, and none after its successor
     local id
-    for id in $(seq "$(waiting)"); do
+    for id in $(redis-cli -p "$port" lrange bull:emails:wait 0 -1 | tac); do
         redis-cli -p "$port" hget "bull:emails:$id" opts | grep -oP '"term":\K\d+' || return 1
     done >"$work/terms"
     sort -nc "$work/terms" && [ "$(uniq "$work/terms" | wc -l)" -ge 3 ]

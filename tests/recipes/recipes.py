@@ -181,10 +181,14 @@ def producer(site: Site, is_loop: bool = False) -> Program:
     module.swap("process.env.REDIS_URL ?? ''", repr(site.url if is_redis else site.broker))
     if not is_redis:
         module.swap("'mailer', url", f"'mailer', url: {site.url!r}")
+    # The trial counts adds, so one row is always due. tests/docs polls the real table.
+    always_due = "{ on() {}, query: async () => ({ rows: [{ customer: 'ada' }] }) }"
+    module.swap(module.part("new Pool(", ")"), always_due)
     page = Printed("guides/bull.md", "In NestJS", "ts", "reminders.ts").swap("1000", "50")
-    add = "this.emails.add('remind', { customer: 7 }"
-    printed = add + ", { jobId: `remind-7-${due}` })"
-    page.swap(printed, f"probe.add(this.election.term, (jobId) => {add}, {{ jobId }}))")
+    page.swap("poll() {", "poll({ term }: any) {")
+    add = "this.emails.add('remind', { customer }"
+    printed = add + ", { jobId: `remind-${id}` })"
+    page.swap(printed, f"probe.add(term, (jobId) => {add}, {{ jobId }}))")
     if is_loop:
         _as_supervised_loop(page)
     return _nest({"reminders.ts": page.probed(NODE_PROBE), "app.module.ts": module.text})
@@ -192,14 +196,13 @@ def producer(site: Site, is_loop: bool = False) -> Program:
 
 def _as_supervised_loop(page: Printed) -> None:
     """The alternative that the guide names: @WhileLeader."""
-    page.swap("{ LeaderElectionService }", "{ LeaderElectionService, WhileLeader }")
-    page.swap("    if (!this.election.isLeader()) return;\n", "")
+    page.swap("LeaderPoll }", "WhileLeader }")
     page.swap(
-        "  @Interval(50)\n",
+        "  @LeaderPoll(50)\n",
         """  @WhileLeader()
   async produce(leadership: any) {
     while (leadership.check() && !leadership.draining.aborted) {
-      await this.poll();
+      await this.poll(leadership);
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   }
@@ -346,7 +349,7 @@ RECIPES = [
     Recipe("Dramatiq", dramatiq, counts.dramatiq, skips=True),
     Recipe("run --tick", crontab, **_CRONTAB),
     Recipe("run --tick --retry", _with(crontab, option="--retry"), retry=True, **_CRONTAB),
-    Recipe("@Interval, fenced view", producer, counts.producer, jobs=1),
+    Recipe("@LeaderPoll, fenced view", producer, counts.producer, jobs=1),
     Recipe("@WhileLeader, fenced queue", _with(producer, is_loop=True), counts.producer, jobs=1),
 ]
 # Only in the full run.

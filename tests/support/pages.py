@@ -152,6 +152,12 @@ def producer_files(variant: str | None = None) -> dict[str, str]:
     return files
 
 
+def producer_table() -> str:
+    """The SQL that creates the table of that guide."""
+    (block,) = (it for it in blocks_of(PRODUCER_GUIDE) if it.language == "sql")
+    return block.text
+
+
 def tutorial_steps() -> dict[str, dict[str, str]]:
     """The tutorial's module after each of its diffs."""
     first, *later = blocks_of("docs/start/tutorial.md")

@@ -70,6 +70,12 @@ class RedisServer:
         self._process = subprocess.Popen(self._command)
         eventually(lambda: self.call("PING") == "+PONG")
 
+    def keep_writes(self) -> None:
+        """Restarts it empty. From then on, a restart keeps what it has confirmed."""
+        self.kill()
+        self._command += ["--appendonly", "yes", "--appendfsync", "always"]
+        self.restart()
+
     def call(self, *words: str) -> str | None:
         """The first line of the answer; None where nobody answers."""
         request = "".join(f"${len(word.encode())}\r\n{word}\r\n" for word in words)

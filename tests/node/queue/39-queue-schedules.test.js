@@ -6,6 +6,7 @@ const assert = require('node:assert/strict');
 const fs = require('node:fs');
 const path = require('node:path');
 const { after, before, describe, it } = require('node:test');
+const { inspect } = require('node:util');
 const { freshName, leading, open: electionOf, until } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
 const { COPIES, Redis, load } = require('../queues/libraries.js');
@@ -200,8 +201,9 @@ it('the recipe of the manual writes its schedule although the first call fails',
   t.after(() => queue.close());
   await queue.getVersion();
   const logged = [];
-  const log = { error: (...words) => logged.push(words.join(' ')) };
-  new Function('election', 'queue', 'console', recipe)(election, election.fence(queue), log);
+  election.on('error', (error) => logged.push(inspect(error)));
+  const hurried = recipe.replace('60_000', '200');
+  new Function('election', 'queue', hurried)(election, election.fence(queue));
 
   await redis.config('SET', 'maxmemory', '1');
   await election.start();

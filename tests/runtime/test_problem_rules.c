@@ -401,6 +401,11 @@ static void notes_outlast_a_restart_and_ignore_a_deploy(void **state)
     assert_string_equal(notes_at(10000, 1, work), "none");
     assert_string_equal(notes_at(44999, 0, work), "work-failing");
     assert_string_equal(notes_at(45000, 0, work), "none");
+    irx__row_notes queue = {0};
+    irx__row_notes_set(&queue, IRX__NOTE_FAILING, "fenced queue emails", true, &start);
+    assert_string_equal(notes_at(900000, 1, queue), "work-failing");
+    irx__row_notes_set(&queue, IRX__NOTE_FAILING, "fenced queue emails", false, &start);
+    assert_string_equal(notes_at(0, 1, queue), "none");
     irx__row_notes_set(&conflict, IRX__NOTE_CONFLICT, "", true, &start);
     assert_string_equal(notes_at(59999, 1, conflict), "none");
     assert_string_equal(notes_at(60000, 1, conflict), "job-conflict");

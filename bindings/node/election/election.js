@@ -38,7 +38,7 @@ const { fencedView } = require('../queue/view.js');
 const { Pulse } = require('./pulse.js');
 const { releaseAtExit, begins, over } = require('./process.js');
 const { show } = require('../common/show.js');
-const { Life, OBSERVER, stopped } = require('./life.js');
+const { IS_UNUSED, Life, OBSERVER, stopped } = require('./life.js');
 const { Standing } = require('./standing.js');
 const { NotingEmitter, USE, Use } = require('./use.js');
 const { Waiters } = require('./waiters.js');
@@ -142,6 +142,10 @@ class Election extends NotingEmitter {
 
   get [IS_STARTED]() {
     return this.#life.joined !== undefined;
+  }
+
+  get [IS_UNUSED]() {
+    return this.#life.isUnused;
   }
 
   #steps(within, shaped) {

@@ -24,6 +24,9 @@ const unstarted = new WeakSet();
 /** Whether a STOPPED error comes from a missing start(), and not from stop(). @param {object} error */
 const isUnstarted = (error) => unstarted.has(error);
 
+/** The property of an election that says whether it was never started or stopped. */
+const IS_UNUSED = Symbol.for('interrex.isUnused');
+
 class Life {
   #wasUsed = false;
   #steps;
@@ -44,6 +47,10 @@ class Life {
   /** The promise of start(), until stop() is called. */
   get joined() {
     return this.#starting?.promise;
+  }
+
+  get isUnused() {
+    return !this.#wasUsed;
   }
 
   /** Whether the core will still deliver events. */
@@ -139,4 +146,4 @@ const OBSERVER =
   'this member was opened with candidate: false or hidden: true and never leads: remove that option, or listen for ' +
   'the leader event to learn who leads';
 
-module.exports = { Life, OBSERVER, isUnstarted, stopped };
+module.exports = { IS_UNUSED, Life, OBSERVER, isUnstarted, stopped };

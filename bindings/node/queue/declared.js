@@ -31,4 +31,4 @@ function declareWhileOpen(election, isClosed) {
   declared.set(withdraw, isClosed);
 }
 
-module.exports = { declareWhileOpen };
+module.exports = { NAME, declareWhileOpen };

@@ -16,12 +16,15 @@ const { InterrexError, configError, tell } = require('../common/error.js');
 const fences = require('../fence/redis.js');
 const { print } = require('../fence/token.js');
 const { sameToken } = require('../election/leadership.js');
+const { IS_UNUSED } = require('../election/life.js');
 const { asNumber } = require('../common/settings.js');
 const { refuseUnknown, shown } = require('../common/values.js');
 const { Ahead } = require('./ahead.js');
 const { Bulks } = require('./bulk.js');
 const { withClusterAdvice } = require('./cluster.js');
 const { declareWhileOpen } = require('./declared.js');
+const { isServerFault } = require('./faults.js');
+const { healthOf } = require('./health.js');
 const { methodOf } = require('./overlay.js');
 const { GROUP, watchPrefix } = require('./prefixes.js');
 
@@ -32,6 +35,10 @@ const calls = new AsyncLocalStorage(); // the adding call under way: { gate, tok
 // Where a view has its gate. Nest hands out proxies of what it provides, so a view is not known by its identity.
 const GATE = Symbol('interrex:gate');
 const watched = new WeakMap(); // by queue: the elections that know of it, whatever the number of its views
+
+const TOO_EARLY =
+  'the election has not started. Add them once elected: in election.lead() or election.poll(), or in Nest in an ' +
+  '@OnElected, @WhileLeader or @LeaderPoll method instead of a startup hook';
 
 /** A script that does nothing, which is what stands behind the fence when a leader claims a queue. */
 const CLAIM = 'interrex:claim';
@@ -52,12 +59,19 @@ function noteProgress(writer) {
   writer?.progress?.(WRITE);
 }
 
+const hasJobs = (added) => (Array.isArray(added) ? added.length > 0 : added != null);
+
+/** A flow producer has no name, so its flows count for the queue of the first root. */
+const nameOf = (queue, given) => queue.name ?? (given?.[0] ?? given)?.queueName ?? 'flows';
+
 class Gate {
   #election;
   #store;
   #slot;
   #ahead;
   #bulks;
+  #health;
+  #queue;
   #writing = new Map(); // by the id or name of a schedule, the last call that writes it
 
   /** @param {any} election @param {any} options @param {Store} store */
@@ -69,6 +83,7 @@ class Gate {
     this.#election = election;
     this.#store = store;
     this.#slot = slot;
+    this.#health = healthOf(election);
     this.#ahead = new Ahead(election, store.client ? 'that key' : 'its row in interrex_fences');
     // A transaction stops no other client of PostgreSQL.
     const warn = (warning) => store.client && tell(election, 'warning', warning);
@@ -116,9 +131,12 @@ class Gate {
     const isCurrent = () => sameToken(token, leadership.token) && !isRevoked(leadership);
     if (token !== null && (!leadership || isCurrent())) return token;
     noteAwareness();
+    const isEarly = this.#election[IS_UNUSED] && !this.#election[GROUP];
     const story = leadership
       ? `its leadership of term ${leadership.term} is over, or belongs to another election`
-      : 'it is not the leader';
+      : isEarly
+        ? TOO_EARLY
+        : 'it is not the leader';
     throw new InterrexError(
       `this member of the election "${this.name}" cannot add jobs: ${story}`,
       'NOT_LEADER',
@@ -156,6 +174,7 @@ class Gate {
    * @param {any} view @param {any} queue @param {Methods} methods @param {{ self?: any, schedules?: Function }} [how]
    */
   guard(view, queue, methods, { self = view, schedules } = {}) {
+    this.#queue = queue;
     for (const [name, signed] of Object.entries(methods)) {
       const add = methodOf(queue, name);
       const value = async (...args) => {
@@ -169,18 +188,19 @@ class Gate {
           let token; // all chunks belong to the leadership of the first
           return this.#bulks.add(args[0], (part) => {
             token = this.#token(writer ?? (token && { token, term: token.term }));
-            return send(token, [part, ...args.slice(1)]);
+            return this.#observe(token, part, () => send(token, [part, ...args.slice(1)]));
           });
         }
         const token = this.#token(writer);
         const kept = schedules?.(name, args);
-        if (!kept) return send(token, args);
+        if (!kept) return this.#observe(token, args[0], () => send(token, args));
         signed((...job) => this.#signed(null, ...job), args); // bad input is refused before anything is sent
-        return this.#inTurn(args[0], async () => {
+        const write = async () => {
           // A deposed leader is refused even if it would change nothing, and cannot change what is read next.
           await this.#run(token, () => this.#raise(view));
           return (await kept()) ?? send(token, args);
-        });
+        };
+        return this.#inTurn(args[0], () => this.#observe(token, null, write));
       };
       Object.defineProperty(view, name, { value, writable: true, configurable: true });
     }
@@ -199,14 +219,27 @@ class Gate {
     }
   }
 
+  /** Counts a call for the queue's health. It has succeeded if it returns jobs. */
+  async #observe(token, given, work) {
+    const add = this.#health.began(nameOf(this.#queue, given), this.#queue, token);
+    try {
+      const added = await work();
+      this.#health.ended(add, hasJobs(added));
+      return added;
+    } catch (error) {
+      if (isServerFault(error)) this.#health.failed(add, error);
+      else this.#health.ended(add, false);
+      throw error;
+    }
+  }
+
   /** Runs an adding call under this token. */
   async #run(token, add) {
     const call = { gate: this, token, sent: false, over: false };
     const origin = { election: this.name, term: token.term, incarnation: token.incarnation };
     try {
       const added = await calls.run(call, () => add((...job) => this.#signed(origin, ...job)));
-      const some = Array.isArray(added) ? added.length > 0 : added != null;
-      if (some && !call.sent)
+      if (hasJobs(added) && !call.sent)
         throw configError('this queue adds jobs in an unsupported way: a job was added unfenced');
       return added;
     } catch (error) {
@@ -237,8 +270,12 @@ class Gate {
 
   /** Raises the register to this leadership's token. */
   async claim(queue) {
-    await this.#store.client?.();
-    await this.#run(this.#token(), () => this.#raise(queue));
+    const raise = async () => {
+      await this.#store.client?.();
+      await this.#run(this.#token(), () => this.#raise(queue));
+    };
+    const { token } = this.#election;
+    await (token && this.#queue ? this.#observe(token, null, raise) : raise());
   }
 
   async #raise(queue) {

@@ -167,7 +167,8 @@ async def claim(queue: object) -> None:
     For a new leader that reads the queue before it adds. Raises as an add does.
     """
     gate = gate_of(queue)
-    await gate.claim(gate.token(), key_of(queue))
+    token = gate.token()
+    await gate.observed(token, gate.claim(token, key_of(queue)))
 
 
 def resource_of(queue: object) -> str:

@@ -63,11 +63,31 @@ void irx__judge_election(irx__problems *list, const irx__problem_facts *facts)
     }
 }
 
+static void add_failing_queue(irx__problems *list, const irx__command_place *place,
+                              const char *label, const irx__row_note *note)
+{
+    const bool is_group = note->kind == IRX__NOTE_GROUP_FAILING;
+    irx__problems_add(list, IRX__PROBLEM_WORK_FAILING, note->name, note->since_ms,
+                      is_group ? IRX__REMEDY(place, "status")
+                               : IRX__GUARDED_REMEDY(place, "resign"),
+                      "Adds to the queue \"%s\" keep failing or hang on %s, whose log has the "
+                      "cause. If the queue's server is healthy and the log names no other remedy, "
+                      "restart that process. The command %s.",
+                      irx__row_note_queue(note), label,
+                      is_group ? "lists the owners"
+                               : "lets another instance try, which interrupts the leader's other "
+                                 "work");
+}
+
 void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const char *label,
                      const irx__row_note *note)
 {
     const irx__command_place *place = &facts->place;
     const char *name = note->name[0] ? note->name : place->name;
+    if (irx__row_note_queue(note)) {
+        add_failing_queue(list, place, label, note);
+        return;
+    }
     switch (note->kind) {
     case IRX__NOTE_FAILING:
         irx__problems_add(list, IRX__PROBLEM_WORK_FAILING, name, note->since_ms,

@@ -37,6 +37,8 @@
  * work-failing       3 failures in a row, or a call    10 s after it recovers;  resign
  *                    that ignores its abort            45 s after it has moved
  *                    (late failures: slow-failures.js)                          status, in a group
+ *                    or a queue's adds fail or hang    a success, the term's    resign; status
+ *                    for 30 s (failing-adds.js)        end, or 5 quiet min
  *                    or a candidate stays stalled      it responds, or is gone  members
  *                    for 30 s beyond its stall limit
  * partition-idle     30 s without an owner or work     when all have both       status

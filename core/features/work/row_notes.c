@@ -45,6 +45,16 @@ void irx__row_notes_add(irx__row_notes *notes, uint8_t kind, const char *name, i
     }
 }
 
+const char *irx__row_note_queue(const irx__row_note *note)
+{
+    static const char prefix[] = IRX__WORK_QUEUE_NAME " ";
+    const bool is_failing =
+        note->kind == IRX__NOTE_FAILING || note->kind == IRX__NOTE_GROUP_FAILING;
+    return is_failing && strncmp(note->name, prefix, sizeof prefix - 1) == 0
+               ? note->name + sizeof prefix - 1
+               : NULL;
+}
+
 void irx__row_notes_set(irx__row_notes *notes, uint8_t kind, const char *name, bool begins,
                         const irx__note_facts *facts)
 {
@@ -74,7 +84,8 @@ static int64_t end_of(const irx__row_note *note, uint64_t term)
     if (note->causes > 0) {
         return INT64_MAX;
     }
-    if (note->kind == IRX__NOTE_FAILING) {
+    /* Restarted work may fail again, but a queue has recovered once an add has succeeded. */
+    if (note->kind == IRX__NOTE_FAILING && !irx__row_note_queue(note)) {
         const bool has_moved = term == 0 || term != note->term;
         return note->ended_ms + (has_moved ? IRX__MOVED_NOTED_MS : IRX__RECOVERED_NOTED_MS);
     }

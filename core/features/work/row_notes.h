@@ -63,6 +63,9 @@ const irx__row_note *irx__row_notes_find(const irx__row_notes *notes, uint8_t ki
                                          const char *name);
 /* Adds an untimed note, unless the table has it or is full. */
 void irx__row_notes_add(irx__row_notes *notes, uint8_t kind, const char *name, int64_t since_ms);
+/* The queue that a note of failing work is about, or null. Such a note has the name of the work of all
+ * fenced queues, a space and the queue's name, so that a release without this rule reports it too. */
+const char *irx__row_note_queue(const irx__row_note *note);
 /* A name is cut between characters, so a shorter one is whole. */
 enum { IRX__NOTE_NAME_CUT_LEAST = IRX__NOTE_NAME_MAX - 3 };
 

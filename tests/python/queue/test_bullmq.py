@@ -81,7 +81,7 @@ async def queue_of(shared_redis, name):
 async def test_only_the_leader_adds_and_redis_refuses_a_deposed_one(way, leader, queue_of):
     add = WAYS[way]
     queue, paused = queue_of(leader), queue_of(Paused(leader))
-    with pytest.raises(NotLeaderError, match="it is not the leader"):
+    with pytest.raises(NotLeaderError, match=r"has not started\. Add them once elected"):
         await add(queue_of(Election(leader.name, url="memory:")))
     assert await count_of(queue) == 0
     assert await add(paused)

@@ -71,6 +71,7 @@ def install(
     watch = watch_of(queue)
     watch.views.add(view)
     gate.before_add = watch.add(election)
+    gate.producer, gate.queue_name = watch, getattr(queue, "name", None)
     store.install(gate)
     (_guard_queue if isinstance(view, classes("Queue")) else _guard_flows)(view, gate)
     setattr(view, GATE, gate)
@@ -100,7 +101,8 @@ def _guard_queue(queue: Any, gate: Gate) -> None:
     @functools.wraps(plain_add)
     async def add(name: str, data: Any, opts: Mapping[str, Any] | None = None) -> Any:
         token = gate.token()
-        return await gate.run(token, plain_add, name, data, gate.signed(token, name, data, opts))
+        signed = gate.signed(token, name, data, opts)
+        return await gate.observed(token, gate.run(token, plain_add, name, data, signed))
 
     @functools.wraps(plain_bulk)
     async def add_bulk(jobs: Any) -> Any:
@@ -119,7 +121,8 @@ def _guard_queue(queue: Any, gate: Gate) -> None:
         token = gate.token()
         signed = gate.stamped(token, opts)
         schedule = (job_scheduler_id, repeat_opts, job_name, job_data, signed)
-        async with gate.turn(job_scheduler_id):
+
+        async def write() -> Any:
             if override:
                 # A deposed leader is refused even if it would change nothing, and cannot change
                 # what is read next.
@@ -127,6 +130,9 @@ def _guard_queue(queue: Any, gate: Gate) -> None:
                 if (job := await kept_scheduler(queue, *schedule)) is not None:
                     return job
             return await gate.run(token, plain_upsert, *schedule, override, producer_id)
+
+        async with gate.turn(job_scheduler_id):
+            return await gate.observed(token, write())
 
     queue.add, queue.addBulk, queue.upsertJobScheduler = add, add_bulk, upsert
 
@@ -137,7 +143,8 @@ def _guard_flows(producer: Any, gate: Gate) -> None:
     @functools.wraps(plain_add)
     async def add(flow: Mapping[str, Any], opts: Mapping[str, Any] | None = None) -> Any:
         token = gate.token()
-        return await gate.run(token, plain_add, gate.signed_entry(token, flow), opts or {})
+        signed = gate.signed_entry(token, flow)
+        return await gate.observed(token, gate.run(token, plain_add, signed, opts or {}), flow)
 
     @functools.wraps(plain_bulk)
     async def add_bulk(flows: Any) -> Any:

@@ -21,6 +21,8 @@ from interrex._member.author import Author
 from interrex._member.base import BaseElection
 from interrex._member.leadership import BaseLeadership
 from interrex._queue.bulk import Bulks
+from interrex._queue.failing_adds import Producer
+from interrex._queue.health import health_of
 from interrex._types import Token
 
 Add = Callable[..., Awaitable[Any]]
@@ -59,6 +61,10 @@ _CLUSTER_ADVICE = (
     "also needs its own connection settings, and with several shards a cluster client: the "
     "election's redis+cluster:// URL does not apply to it"
 )
+_TOO_EARLY = (
+    "the election has not started. Add them once elected: in the function that you give to run() "
+    "or poll(), or after wait_leader()"
+)
 
 
 def _encoded(text: str) -> str:
@@ -78,6 +84,9 @@ class Gate:
         self.bulks = Bulks(election.name, chunk, warns=store.is_redis)
         self.slot = slot
         self.before_add: Callable[[], None] = lambda: None
+        self.producer: Producer | None = None  # none for a mock
+        self.queue_name: str | None = None  # none for a flow producer
+        self._health = health_of(election._life)
         self._store = store
         self._turns: weakref.WeakValueDictionary[str, asyncio.Lock] = weakref.WeakValueDictionary()
         if store.is_redis:
@@ -97,7 +106,7 @@ class Gate:
             return token
         if expected and why is None:
             why = f"its leadership of term {expected.term} is over, or belongs to another election"
-        why = why or "it is not the leader"
+        why = why or (_TOO_EARLY if self.election._life.is_unused() else "it is not the leader")
         raise NotLeaderError(
             f'this member of the election "{self.election.name}" cannot add jobs: {why}',
             "NOT_LEADER",
@@ -159,6 +168,13 @@ class Gate:
     def note_progress(self) -> None:
         self._author().note_progress()
 
+    def observed(self, token: Token, adding: Awaitable[Any], flow: Any = None) -> Awaitable[Any]:
+        """Count a call for the queue's health. Flows count for the queue of their first root."""
+        if self.producer is None:
+            return adding
+        name = self.queue_name or str((flow or {}).get("queueName", "flows"))
+        return self._health.watch(name, self.producer, token, adding)
+
     async def run(self, token: Token, add: Add, *args: Any) -> Any:
         """Await an adding method of BullMQ under this token."""
         call = _Call(self, token)
@@ -181,7 +197,8 @@ class Gate:
         async def send(part: Sequence[Mapping[str, Any]]) -> Any:
             nonlocal token
             token = self.token(token)
-            return await self.run(token, add, [self.signed_entry(token, it) for it in part])
+            signed = [self.signed_entry(token, it) for it in part]
+            return await self.observed(token, self.run(token, add, signed), next(iter(part), None))
 
         return await self.bulks.add(list(entries), send)
 

@@ -10,19 +10,19 @@ from typing import TYPE_CHECKING, Any
 
 from interrex._errors import InterrexError
 from interrex._member.base import BaseElection
+from interrex._queue.health import WORK
 from interrex._queue.postgres import is_postgres
 from interrex._queue.prefixes import Prefixes, watch_prefix
 
 if TYPE_CHECKING:
     from interrex._interrex import Handle
 
-_WORK = "fenced queue"  # the core and Node.js know it by this name too
 _WATCH = "_interrex_watch"
 
 
 def _declare(handle: Handle, has_work: bool) -> None:
     with contextlib.suppress(InterrexError):  # in a forked child, where no add succeeds either
-        handle.work_declare(_WORK, has_work)
+        handle.work_declare(WORK, has_work)
 
 
 class Watch:
@@ -30,6 +30,7 @@ class Watch:
 
     def __init__(self, queue: Any) -> None:
         self.views: weakref.WeakSet[Any] = weakref.WeakSet()
+        self.is_closed = False
         self._queue = queue
         self._before_add: weakref.WeakKeyDictionary[object, Callable[[], None]]
         self._before_add = weakref.WeakKeyDictionary()
@@ -59,6 +60,7 @@ class Watch:
         return functools.partial(watcher.before_add, use)
 
     async def _close(self, *args: Any, **options: Any) -> Any:
+        self.is_closed = True
         for view in self.views:
             view.closing = True  # a flow producer then adds nothing
         for withdraw in self._withdrawals:

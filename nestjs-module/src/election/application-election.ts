@@ -20,7 +20,9 @@ import {
   type WhenLeaderOptions,
 } from 'interrex';
 import { ofElection, RUN_NOW } from 'interrex/internal';
+import { asName } from '../common/settings.js';
 import type { Beginning } from './beginning.js';
+import { warnIfInStartupHook } from './early-question.js';
 import { Observer } from './observer.js';
 
 export class ApplicationElection extends Election {
@@ -29,10 +31,13 @@ export class ApplicationElection extends Election {
   /** Resolves when the first start has connected or met an error; undefined from then on. */
   #firstAttempt: Promise<void> | undefined;
   #endAttempt = () => {};
+  readonly #name: string;
+  #hasWarned = false;
 
   constructor(options: ElectionOptions<Json, string>, beginning: Beginning) {
     super(options);
     this.#beginning = beginning;
+    this.#name = asName(options.name);
     this.#observer = new Observer(options, beginning);
     ofElection(this).locks.keep(true);
     this.#firstAttempt = new Promise((resolve) => {
@@ -60,6 +65,13 @@ export class ApplicationElection extends Election {
   async leave(): Promise<void> {
     this.#endAttempt();
     await Promise.all([ofElection(this).locks.drain(), super.stop()]);
+  }
+
+  override isLeader(needMs?: number): boolean {
+    const leads = super.isLeader(needMs);
+    if (!this.#beginning.isNear && !this.#hasWarned && !ofElection(this).isStarted)
+      this.#hasWarned = warnIfInStartupHook(this.#name);
+    return leads;
   }
 
   override async whenCaughtUp(options: WhenLeaderOptions = {}): Promise<void> {

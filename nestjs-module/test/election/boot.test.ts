@@ -28,6 +28,47 @@ const stopped = (error: unknown) => error instanceof InterrexError && error.code
 describe('an election begins', () => {
   afterEach(closeAll);
 
+  it('too late for a hook that asks whether it leads, which the log says once', async () => {
+    @Injectable()
+    class Schedules {
+      constructor(@Inject(LeaderElectionService) readonly service: LeaderElectionService) {}
+
+      async onApplicationBootstrap() {
+        await this.write();
+        await this.write();
+      }
+
+      async write() {
+        await tick();
+        assert.equal(this.service.isLeader(), false);
+      }
+    }
+    const logger = new RecordingLogger();
+    await bootWith({ name: uniqueName() }, { providers: [Schedules] }, logger);
+    assert.equal(logger.lines.length, 1);
+    assert.match(
+      logger.lines[0]!,
+      /Schedules.onApplicationBootstrap calls isLeader\(\).*@OnElected/,
+    );
+  });
+
+  it('without a word about a timer that asks during the boot', async () => {
+    @Injectable()
+    class Ticking {
+      constructor(@Inject(LeaderElectionService) readonly service: LeaderElectionService) {}
+
+      async onModuleInit() {
+        const leads = await new Promise((resolve) => {
+          setTimeout(() => void tick().then(() => resolve(this.service.isLeader())));
+        });
+        assert.equal(leads, false);
+      }
+    }
+    const logger = new RecordingLogger();
+    await bootWith({ name: uniqueName() }, { providers: [Ticking] }, logger);
+    assert.deepEqual(logger.lines, []);
+  });
+
   it('after the last hook of the boot, whichever module has it', async () => {
     const roles: string[] = [];
     @Injectable()

@@ -18,7 +18,7 @@ class Migrations {
   }
 
   onApplicationBootstrap() {
-    record('bootstrapped', { isLeader: this.election.isLeader() });
+    record('bootstrapped', { isLeader: this.election.token !== null });
   }
 
   private async migrate() {

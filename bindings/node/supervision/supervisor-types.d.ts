@@ -15,7 +15,8 @@ export interface Policy {
   readonly progressTimeout: number | undefined;
   /**
    * Makes it a poll: the handler is called again this long after each call, and its failures move the leadership only once
-   * until a call succeeds. Progress then ends the count of failures only in a call that has lasted `resetAfter`.
+   * until a call succeeds or a candidate joins. Progress then ends the count of failures only in a call that has lasted
+   * `resetAfter`.
    */
   readonly interval: number | undefined;
   /** Each call has a leadership of its own, which ends when the call fails. A `progressTimeout` implies it. */
@@ -73,6 +74,8 @@ export interface Task {
   report(problem: Problem): void;
   /** Whether no other member could take the work over. */
   isAlone(): boolean;
+  /** The ids of the members that could. */
+  rivals?(): string[];
   /** Whether giving up now would abort a job. */
   hasRunningJobs?(): boolean;
   giveUp(why: 'failures' | 'stalled'): void;

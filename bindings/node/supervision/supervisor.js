@@ -82,8 +82,13 @@ class Supervisor {
   #isWorking = true;
   /** @type {Leadership | null} The last one that was given up after failures. */
   #resigned = null;
-  /** A poll that fails everywhere, as on a bad row, must not pass the leadership around for ever. */
-  #hasHandedOver = false;
+  /**
+   * The other candidates when a poll last handed over. One that fails everywhere, as on a bad row, must not pass the
+   * leadership around for ever, but it may work on a member that has joined since.
+   *
+   * @type {string[] | undefined}
+   */
+  #handedOverTo;
   /** @type {Error | undefined} Made once, because its stack would cost more than the rest of a pass. */
   #passOver;
 
@@ -305,14 +310,15 @@ class Supervisor {
     this.#report({ kind, error, leadership, failure: { attempt, delay, next } });
     if (next !== 'resign') return;
     this.#resigned = leadership;
-    this.#hasHandedOver = Boolean(interval);
+    if (interval) this.#handedOverTo = this.#task.rivals?.() ?? [];
     this.#task.giveUp('failures');
   }
 
   #afterTooMany() {
     // A lone member would be re-elected at once, and would have interrupted its other leader work for nothing.
     if (this.#task.isAlone()) return 'stay';
-    if (this.#hasHandedOver) return 'keep';
+    const tried = this.#handedOverTo;
+    if (tried && !this.#task.rivals?.().some((id) => !tried.includes(id))) return 'keep';
     return this.#task.hasRunningJobs?.() ? 'defer' : 'resign';
   }
 
@@ -329,7 +335,7 @@ class Supervisor {
   #recovered(leadership) {
     if (isEnding(leadership)) return;
     this.#failures = this.#fruitless = this.#delay = 0;
-    this.#hasHandedOver = false;
+    this.#handedOverTo = undefined;
     this.#stopFailing();
     this.#task.recovered?.(leadership);
   }

@@ -104,9 +104,14 @@ class Work {
     return this.#handle.hasRunningJobs();
   }
 
-  isAlone() {
+  /** The ids of the other candidates. */
+  rivals() {
     const { id } = this.#handle.status();
-    return !this.#handle.members().some((member) => member.candidate && member.id !== id);
+    return this.#handle.members().flatMap((it) => (it.candidate && it.id !== id ? [it.id] : []));
+  }
+
+  isAlone() {
+    return this.rivals().length === 0;
   }
 
   /**
@@ -123,6 +128,7 @@ class Work {
       {
         hold: (leadership) => this.hold(leadership),
         isAlone: () => this.isAlone(),
+        rivals: () => this.rivals(),
         hasRunningJobs: () => this.hasRunningJobs(),
         // A call that hangs in a job of its own would wait for itself.
         giveUp: () => this.resign({ afterJobs: !isInsideJob(latest) }),

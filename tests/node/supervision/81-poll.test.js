@@ -136,6 +136,20 @@ describe('poll()', { concurrency: true }, () => {
     assert.ok(kept().length <= before + 1);
   });
 
+  it('hands over again to a member that has joined since', async (t) => {
+    const at = place();
+    const broken = await leading(t, at);
+    broken.poll('due', 1, () => Promise.reject(new Error('no database')), QUICK);
+    for (const which of ['a healthy member', 'its replacement']) {
+      const healthy = await started(t, at);
+      let hasWorked = false;
+      healthy.poll('due', HOUR, () => (hasWorked = true));
+      await until(() => hasWorked, `the pass of ${which}`);
+      await healthy.stop();
+      await until(() => broken.isLeader(), 'the return of the leadership');
+    }
+  });
+
   it('moves away from a pass that hangs', async (t) => {
     const [hung, healthy] = await pair(t);
     const [worked, never] = [gate(), gate()];

@@ -115,6 +115,17 @@ def test_it_settles_where_it_fails_everywhere_and_is_a_problem(pair, caplog):
     eventually(lambda: ("work-failing", "due") in [(it.kind, it.name) for it in pair[1].problems()])
 
 
+def test_it_hands_over_again_to_a_member_that_has_joined_since(name):
+    with Election(name, **PLACE) as broken:
+        broken.poll("due", 0.001, fail, **QUICK)
+        for _ in range(2):
+            eventually(broken.is_leader)
+            with Election(name, **PLACE) as healthy:
+                passes = []
+                healthy.poll("due", HOUR, passes.append)
+                eventually(passes.__len__)
+
+
 def test_it_moves_away_from_a_thread_that_hangs(pair):
     worked = threading.Event()
     pair[0].poll("due", 0.001, lambda _: worked.wait(LIMIT), progress_timeout=0.05)

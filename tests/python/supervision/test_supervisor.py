@@ -110,6 +110,9 @@ class Script:
     def has_running_jobs(self):
         return self.job_runs
 
+    def rivals(self):
+        return set()
+
     def is_alone(self):
         return self.alone
 

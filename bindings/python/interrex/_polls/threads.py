@@ -95,7 +95,7 @@ class ThreadPolls(BaseElection):
             Where that doubling ends; 10 s by default, or ``restart_delay`` if that is longer.
         resign_after : int or None, default 5
             The member hands over after this many failures in a row, if another can lead and no job
-            is running, but only once until a pass succeeds on it. None: never.
+            is running, but only once until a pass succeeds on it or a candidate joins. None: never.
         reset_after : float or timedelta, default 60
             A pass that still makes progress after this long resets the count of failures.
         progress_timeout : float or timedelta, default 300

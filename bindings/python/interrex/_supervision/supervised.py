@@ -82,9 +82,12 @@ class ElectionHost(Generic[W]):
     def is_awaited(self) -> bool:
         return self._wait.life.handle.leads() not in (None, self.token)
 
-    def is_alone(self) -> bool:
+    def rivals(self) -> set[str]:
         members = self._wait.life.conversation.members()
-        return not any(member.candidate and not member.is_self for member in members)
+        return {member.id for member in members if member.candidate and not member.is_self}
+
+    def is_alone(self) -> bool:
+        return not self.rivals()
 
     def has_running_jobs(self) -> bool:
         return self._wait.life.handle.has_running_jobs()

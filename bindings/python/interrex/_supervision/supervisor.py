@@ -42,8 +42,8 @@ class Policy:
     failing_after: int = 3
     moves_on_failure: bool = True  # to another member
     # Makes it a poll: the handler is called again this long after each call, and its failures move
-    # the leadership only once until a call succeeds. Progress then ends the count of failures only
-    # in a call that has lasted `reset_after`.
+    # the leadership only once until a call succeeds or a candidate joins. Progress then ends the
+    # count of failures only in a call that has lasted `reset_after`.
     interval: float | None = None
 
     def __post_init__(self) -> None:
@@ -73,6 +73,9 @@ class Host(Reporter, Protocol):
 
     def is_alone(self) -> bool:
         """Whether no other member could take the work."""
+
+    def rivals(self) -> set[str]:
+        """Return the ids of the members that could."""
 
     def has_running_jobs(self) -> bool:
         """Whether giving up now would abort a job."""
@@ -136,7 +139,7 @@ class Supervisor:
         "_cancel_timer",
         "_delay",
         "_failures",
-        "_has_handed_over",
+        "_handed_over_to",
         "_host",
         "_is_failing",
         "_is_working",
@@ -162,7 +165,8 @@ class Supervisor:
         self._cancel_timer: Callable[[], None] | None = None
         self._awaited_since: float | None = None
         self._failures = 0  # in a row
-        self._has_handed_over = False  # a bad row must not pass the leadership around for ever
+        # A bad row must not pass the leadership around for ever, but a new member may do better.
+        self._handed_over_to: set[str] | None = None
         self._is_failing = False
         self._is_working = True  # as the host was last told
 
@@ -273,7 +277,7 @@ class Supervisor:
 
     def _recover(self) -> None:
         self._failures, self._delay = 0, 0.0
-        self._is_failing = self._has_handed_over = False
+        self._is_failing, self._handed_over_to = False, None
         self._tell_working()
 
     def _pause(self) -> float:
@@ -289,12 +293,16 @@ class Supervisor:
     def _after_failure(self) -> float | None:
         policy = self.policy
         is_too_many = policy.resign_after is not None and self._failures >= policy.resign_after
-        may_resign = is_too_many and not self._has_handed_over and not self._host.has_running_jobs()
+        may_resign = is_too_many and not self._has_tried_all() and not self._host.has_running_jobs()
         if may_resign and (policy.resigns_alone or not self._host.is_alone()):
-            self._has_handed_over = policy.interval is not None
+            if policy.interval:
+                self._handed_over_to = self._host.rivals()
             self._host.give_up("failures")
             return None
         return self._pause()
+
+    def _has_tried_all(self) -> bool:
+        return self._handed_over_to is not None and self._host.rivals() <= self._handed_over_to
 
     def _stall(self, run: Run, timeout: float) -> None:
         run.stalled_at = now()

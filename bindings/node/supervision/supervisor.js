@@ -26,6 +26,7 @@ const { SlowFailures } = require('./slow-failures.js');
  * @property {Set<() => void>} waiters - told of each change of state
  * @property {boolean} hasSucceeded
  * @property {boolean} [isLong] - a poll's pass has lasted `resetAfter`
+ * @property {number} [holdFor] - how long a hung pass keeps a leadership that has come back
  * @property {NodeJS.Timeout} [deadline] - for progress, or for the return of a stalled call
  * @property {NodeJS.Timeout[]} [recovery] - they end the record of earlier failures
  */
@@ -221,7 +222,8 @@ class Supervisor {
 
   /** Waits for a call that was aborted, or that belongs to an earlier leadership. @param {Call} call @param {Leadership} leadership */
   async #outlast(call, leadership) {
-    const { patience, progressTimeout, drainLimit, isOverdueFailure } = this.#policy;
+    const { patience, progressTimeout, drainLimit, isOverdueFailure, interval } = this.#policy;
+    const { holdFor = 0 } = call;
     for (let waited = patience; ; waited += patience) {
       /** @type {() => void} */
       let wake = () => {};
@@ -244,7 +246,10 @@ class Supervisor {
       if (waited === patience) this.#report({ kind: 'overdue', error, leadership });
       if (!progressTimeout) continue;
       const isHung = call.state === 'abandoned' || waited >= Math.min(progressTimeout, drainLimit);
-      if (isHung && !this.#task.isAlone()) this.#task.giveUp('stalled');
+      if (!isHung || waited < holdFor || this.#task.isAlone()) continue;
+      // A pass may hang everywhere, as behind a database's lock, and each move interrupts the other leader work.
+      if (interval) call.holdFor = Math.min(2 * Math.max(holdFor, patience), progressTimeout);
+      this.#task.giveUp('stalled');
     }
   }
 

@@ -141,3 +141,14 @@ for (const scenario of table.cases) {
     assert.deepEqual(await play(scenario), { ...nothing, ...scenario.expect });
   });
 }
+
+it('a pass that hangs passes on ever more slowly a leadership that comes back', async () => {
+  const handovers = async (terms) => {
+    const steps = terms.flatMap((ms) => ['lose', 'elect', `pass ${ms}`]);
+    const calls = [['pass 15000', ...steps, 'lose']];
+    const { giveUps } = await play({ policy: { interval: 150, progressTimeout: 10_000 }, calls });
+    return giveUps.length - 1;
+  };
+  assert.equal(await handovers([1500, 1500, 1500]), 1);
+  assert.equal(await handovers([1500, 2500, 4500, 8500, 10_500, 10_500]), 6);
+});

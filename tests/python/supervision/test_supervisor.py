@@ -182,3 +182,21 @@ async def test_in_a_task(case, monkeypatch):
     with checked(AwaitedScript(case), case, monkeypatch) as script:
         while script.takes_leadership():
             await _supervise_aio.supervise(script.supervisor, script)
+
+
+def test_a_pass_that_hangs_passes_on_ever_more_slowly_a_leadership_that_comes_back(monkeypatch):
+    script = Script({"policy": {"interval": 150, "progressTimeout": 10_000}, "calls": []})
+    monkeypatch.setattr(_supervisor, "now", lambda: script.now)
+    script.keep_away = lambda: setattr(script, "awaited", False)
+    script.takes_leadership()
+    script.supervisor.begin()
+    script.let_pass(15)
+    assert script.seen["giveUps"] == ["stalled"]
+    script.ending, held = True, []
+    for _ in range(6):
+        script.let_pass(1)
+        script.awaited, elected_at = True, script.now
+        while script.awaited:
+            script.let_pass(0.125)
+        held.append(int(script.now - elected_at))
+    assert held == [0, 2, 4, 8, 10, 10]

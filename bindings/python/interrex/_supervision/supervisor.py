@@ -101,12 +101,13 @@ class Host(Reporter, Protocol):
 class Run:
     """One call of a handler."""
 
-    __slots__ = ("began_at", "progressed_at", "revoked", "stalled_at", "supervisor")
+    __slots__ = ("began_at", "hold_for", "progressed_at", "revoked", "stalled_at", "supervisor")
 
     def __init__(self, supervisor: Supervisor) -> None:
         self.supervisor: Supervisor | None = supervisor  # until the call has ended
         self.began_at = self.progressed_at = now()
         self.stalled_at: float | None = None
+        self.hold_for = 0.0  # how long a hung pass keeps a leadership that has come back
         self.revoked: str | None = None  # why its host has ended the call's leadership
 
     @property
@@ -251,7 +252,7 @@ class Supervisor:
             if run is None:
                 return
             if self.is_hung:
-                self._host.keep_away()
+                self._keep_away(run)
             elif run.stalled_at is not None:
                 if now() >= run.stalled_at + self.policy.time_to_return:
                     self._hang()
@@ -330,6 +331,18 @@ class Supervisor:
             self._host.report_overdue()
             self._hang()
             self._host.keep_away()
+
+    def _keep_away(self, run: Run) -> None:
+        """Move a poll ever more slowly, since it may hang everywhere, and moves interrupt work."""
+        if self.policy.interval and self._host.is_awaited():
+            if self._awaited_since is None:
+                self._awaited_since = now()
+            if now() < self._awaited_since + run.hold_for:
+                return
+        elif self.policy.interval and self._awaited_since is not None:
+            self._awaited_since = None
+            run.hold_for = min(2 * max(run.hold_for, 1.0), self.policy.progress_timeout or 0.0)
+        self._host.keep_away()
 
     def _hang(self) -> None:
         self.is_hung = True

@@ -134,6 +134,19 @@ def test_it_moves_away_from_a_thread_that_hangs(pair):
     assert pair[1].is_leader()
 
 
+def test_a_new_term_does_not_wait_out_the_progress_timeout_of_an_earlier_pass(name, caplog):
+    passes, query = [], threading.Event()
+    with Election(name, **PLACE | {"drain_limit": 0.05}) as election:
+        election.poll("due", HOUR, lambda it: passes.append(it) or query.wait())
+        try:
+            eventually(lambda: passes)
+            election.resign()
+            eventually(lambda: "until the handler of its previous leadership" in caplog.text)
+        finally:
+            query.set()
+        eventually(lambda: len(passes) == 2)
+
+
 def test_it_waits_for_the_pass_of_a_stopped_poll_and_outlasts_a_restart(name):
     steps, query = [], threading.Event()
 

@@ -21,6 +21,7 @@ from interrex._supervision.slow_failures import Reporter, SlowFailures
 Cause = Literal["failures", "stalled"]
 
 _POLL_S = 0.25  # while a call that should have returned is still running
+_WATCH_S = 1.0  # while a poll's pass runs, since no host tells it of a new leadership
 _LONGEST_TIMER_S = 3600.0  # platforms limit the length of one wait
 _LOSSES = ("LOST", "NOT_LEADER", "FENCED")
 
@@ -365,6 +366,8 @@ class Supervisor:
             return None if policy.progress_timeout is None else now() + _POLL_S
         if policy.progress_timeout is not None:
             deadlines.append(run.progressed_at + policy.progress_timeout)
+        if policy.interval:
+            deadlines.append(now() + _WATCH_S)
         if self._may_outlast_failing():
             deadlines.append(run.began_at + policy.working_after)
         return min(deadlines, default=None)

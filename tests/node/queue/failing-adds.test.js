@@ -193,6 +193,13 @@ describe('on real servers', { concurrency: true }, () => {
         () => view.add('job', {}, { parent: { id: 'gone', queue: 'bull:clients' } }),
         () => view.add('job', {}, { repeat: { cron: 'never' } }),
         () => view.addBulk([{ name: 'job' }, { name: 'job', opts: { priority: 0.5 } }]),
+        // Only the script on Redis notices these.
+        () => view.add('job', {}, { delay: NaN }),
+        () => view.add('job', {}, { delay: new Date() }),
+        () => view.add('job', {}, { priority: 'high' }),
+        () => view.add('job', {}, { repeat: { every: 'day' } }),
+        () => view.add('job', {}, { deduplication: { id: 'text', ttl: 'long' } }),
+        () => view.addBulk([{ name: 'job', opts: { deduplication: { id: 'part', ttl: 1.5 } } }]),
       ];
       const errors = (await Promise.allSettled(bad.map((add) => add()))).flatMap(
         ({ reason }) => reason ?? [],

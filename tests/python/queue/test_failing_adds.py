@@ -189,6 +189,12 @@ async def test_a_bad_job_is_no_fault_of_the_server(leader, name, shared_redis, s
             view.add("job", {"text": "\0"}),
             view.add("job", {}, {"parent": {"id": "gone", "queue": "bull:gone"}}),
             view.upsertJobScheduler("job", {"pattern": "never"}),
+            # Only the script on Redis notices these.
+            view.add(None, {}),
+            view.add("job", {}, {"delay": "soon"}),
+            view.add("job", {}, {"priority": "high"}),
+            view.addBulk([{"name": "job", "data": {}, "opts": {"delay": float("nan")}}]),
+            view.add("job", {}, {"deduplication": {"id": "part", "ttl": 1.5}}),
             return_exceptions=True,
         )
         errors = [it for it in results if isinstance(it, Exception)]

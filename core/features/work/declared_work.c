@@ -31,6 +31,7 @@ typedef struct irx__declared_work {
     declaration *first;
     irx_error conflict;
     irx__row_notes notes;
+    irx__waiting_note *waiting;
     irx__row_notes due_notes;
 
     /* the loop thread's own */
@@ -145,13 +146,14 @@ int irx__declared_work_note(irx_election *e, uint8_t kind, const char *name, boo
     }
     const irx__note_facts facts = note_facts(e);
     pthread_mutex_lock(&e->lock);
-    irx__row_notes_set(&work->notes, kind, name, begins, &facts);
+    const bool is_kept =
+        irx__row_notes_keep(&work->notes, &work->waiting, kind, name, begins, &facts);
     const bool is_started = e->wanted;
     pthread_mutex_unlock(&e->lock);
     if (is_started) {
         irx__loop_poke(e->loop, e);
     }
-    return 0;
+    return is_kept ? 0 : IRX_ENOMEM;
 }
 
 int irx_election_work_failing(irx_election *e, const char *name, bool is_failing)
@@ -339,7 +341,10 @@ static void advance(void *state)
         list_declarations(work);
     }
     const bool reads = compare(e, work, now_ms);
-    const int64_t notes_ms = irx__row_notes_advance(&work->notes, &facts, &work->due_notes);
+    int64_t notes_ms = irx__row_notes_advance(&work->notes, &facts, &work->due_notes);
+    if (irx__row_notes_admit(&work->notes, &work->waiting)) {
+        notes_ms = irx__row_notes_advance(&work->notes, &facts, &work->due_notes);
+    }
     const int64_t stall_ms =
         irx__stall_advance(&work->stall, is_stalled_candidate(e), &facts, &work->due_notes);
     add_relayed(work);
@@ -370,6 +375,7 @@ static void advance(void *state)
 
 static void destroy(void *state)
 {
+    irx__waiting_notes_free(((declared_work *)state)->waiting);
     for (declaration *at = ((declared_work *)state)->first, *next; at; at = next) {
         next = at->next;
         free(at);

@@ -7,9 +7,15 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { WORD_BYTES = 3, HEAD_BYTES = 7 };
+
+struct irx__waiting_note {
+    irx__waiting_note *next;
+    irx__row_note note;
+};
 
 /* ---- timing ---------------------------------------------------------------------------------- */
 
@@ -55,11 +61,28 @@ const char *irx__row_note_queue(const irx__row_note *note)
                : NULL;
 }
 
+static irx__row_note fresh_note(uint8_t kind, const char *name, const irx__note_facts *facts)
+{
+    irx__row_note note = {.kind = kind, .since_ms = facts->wall_ms, .began_ms = facts->now_ms};
+    set_name(&note, name);
+    return note;
+}
+
+static void count_cause(irx__row_note *note, bool begins, const irx__note_facts *facts)
+{
+    if (begins) {
+        note->causes++;
+        note->term = facts->term;
+    } else if (note->causes > 0) {
+        note->causes--;
+        note->ended_ms = facts->now_ms;
+    }
+}
+
 void irx__row_notes_set(irx__row_notes *notes, uint8_t kind, const char *name, bool begins,
                         const irx__note_facts *facts)
 {
-    irx__row_note fresh = {.kind = kind, .since_ms = facts->wall_ms, .began_ms = facts->now_ms};
-    set_name(&fresh, name);
+    const irx__row_note fresh = fresh_note(kind, name, facts);
     irx__row_note *note = notes->items, *end = note + notes->count;
     while (note < end && (note->kind != kind || strcmp(note->name, fresh.name) != 0)) {
         note++;
@@ -70,12 +93,56 @@ void irx__row_notes_set(irx__row_notes *notes, uint8_t kind, const char *name, b
         }
         notes->items[notes->count++] = fresh;
     }
-    if (begins) {
-        note->causes++;
-        note->term = facts->term;
-    } else if (note->causes > 0) {
-        note->causes--;
-        note->ended_ms = facts->now_ms;
+    count_cause(note, begins, facts);
+}
+
+static void remove_waiting(irx__waiting_note **link)
+{
+    irx__waiting_note *removed = *link;
+    *link = removed->next;
+    free(removed);
+}
+
+bool irx__row_notes_keep(irx__row_notes *notes, irx__waiting_note **waiting, uint8_t kind,
+                         const char *name, bool begins, const irx__note_facts *facts)
+{
+    const irx__row_note fresh = fresh_note(kind, name, facts);
+    irx__waiting_note **link = waiting;
+    while (*link && ((*link)->note.kind != kind || strcmp((*link)->note.name, fresh.name) != 0)) {
+        link = &(*link)->next;
+    }
+    if (!*link) {
+        if (!begins || notes->count < IRX__NOTES_MAX || irx__row_notes_find(notes, kind, name)) {
+            irx__row_notes_set(notes, kind, name, begins, facts);
+            return true;
+        }
+        *link = calloc(1, sizeof **link);
+        if (!*link) {
+            return false;
+        }
+        (*link)->note = fresh;
+    }
+    count_cause(&(*link)->note, begins, facts);
+    if ((*link)->note.causes == 0) {
+        remove_waiting(link);
+    }
+    return true;
+}
+
+bool irx__row_notes_admit(irx__row_notes *notes, irx__waiting_note **waiting)
+{
+    const size_t count = notes->count;
+    while (*waiting && notes->count < IRX__NOTES_MAX) {
+        notes->items[notes->count++] = (*waiting)->note;
+        remove_waiting(waiting);
+    }
+    return notes->count > count;
+}
+
+void irx__waiting_notes_free(irx__waiting_note *waiting)
+{
+    while (waiting) {
+        remove_waiting(&waiting);
     }
 }
 

@@ -45,6 +45,9 @@ typedef struct irx__row_notes {
     irx__row_note items[IRX__NOTES_MAX];
 } irx__row_notes;
 
+/* A list of notes that found the table full, oldest first. Null is the empty one. */
+typedef struct irx__waiting_note irx__waiting_note;
+
 typedef struct irx__note_facts {
     int64_t now_ms; /* monotonic */
     int64_t wall_ms;
@@ -72,6 +75,13 @@ enum { IRX__NOTE_NAME_CUT_LEAST = IRX__NOTE_NAME_MAX - 3 };
 /* Begins or ends one cause of a note. The name is cut, and a full table takes no further note. */
 void irx__row_notes_set(irx__row_notes *notes, uint8_t kind, const char *name, bool begins,
                         const irx__note_facts *facts);
+/* As irx__row_notes_set, but a note without room waits, because its cause is told only once and may
+ * outlast the others. False if out of memory. */
+bool irx__row_notes_keep(irx__row_notes *notes, irx__waiting_note **waiting, uint8_t kind,
+                         const char *name, bool begins, const irx__note_facts *facts);
+/* Moves waiting notes into the table while it has room. True if it has moved any. */
+bool irx__row_notes_admit(irx__row_notes *notes, irx__waiting_note **waiting);
+void irx__waiting_notes_free(irx__waiting_note *waiting);
 /* Drops those that are over, and copies those that are due. Returns when to call again, or INT64_MAX. */
 int64_t irx__row_notes_advance(irx__row_notes *notes, const irx__note_facts *facts,
                                irx__row_notes *due);

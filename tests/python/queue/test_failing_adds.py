@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import functools
 import json
 from collections import defaultdict
 from pathlib import Path
@@ -132,6 +133,32 @@ async def test_a_register_that_is_ahead_is_reported_and_logged(leader, name, sha
     assert caplog.text.count("since confirmed") == 1
     for it in made:
         await it.close()
+
+
+async def test_a_queue_that_found_no_room_is_reported_when_others_recover(
+    leader, name, shared_redis, caplog
+):
+    store = {"connection": shared_redis.url}
+    names = [f"q{i}" for i in range(8)]  # as many as a member has room for
+    first = [leader.fence(Queue(it, store)) for it in names]
+    last = [leader.fence(Queue(it, {**store, "prefix": name})) for it in ("late", "healed")]
+    adds = [functools.partial(view.add, "job", {}) for view in first + last]
+    resources = [resource_of(first[0]), resource_of(last[0])]
+    with Redis.from_url(shared_redis.url) as client:
+        for resource in resources:
+            fence.redis.run(client, resource, leader.token._replace(term=leader.term + 5))
+        await produce_until(leader, names, *adds[:8])
+        async with asyncio.timeout(LIMIT):
+            while not all(f"{it.name!r} keep failing" in caplog.text for it in last):
+                await asyncio.gather(*(add() for add in adds), return_exceptions=True)
+                await asyncio.sleep(0.05)
+        client.delete(fence.redis.key(resources[1]))
+        await adds[9]()
+        client.delete(fence.redis.key(resources[0]))
+        await produce_until(leader, ["late"], *adds[:8])
+        await produce_until(leader, [], *adds)
+    for view in first + last:
+        await view.close()
 
 
 @pytest.mark.parametrize("timeout", [None, 0.1])

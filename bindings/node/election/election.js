@@ -34,6 +34,7 @@ const { POLLS, Polls } = require('../supervision/polls.js');
 const { Requests } = require('./requests.js');
 const { OFFER_JOBS, offerJobs, runNow } = require('../jobs/run-now.js');
 const { GRACE_EXTENSION } = require('../jobs/schedule/lateness.js');
+const { NAMESPACE } = require('../queue/register.js');
 const { fencedView } = require('../queue/view.js');
 const { Pulse } = require('./pulse.js');
 const { releaseAtExit, begins, over } = require('./process.js');
@@ -98,6 +99,7 @@ class Election extends NotingEmitter {
     this.#handle.onReady = () => outsideWork(() => this.#drain());
     this.#pulse = within?.pulse ?? new Pulse(stallLimitMs);
     this.#name = name;
+    this[NAMESPACE] = shaped.namespace;
     this.#mayLead = mayLead;
     this.#conversation = new Conversation(this.#handle, meta, this.#requests);
     this.#jobs = new Jobs(this.#handle, this.#requests, this.#leaderships, this, onError);

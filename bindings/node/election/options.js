@@ -83,8 +83,8 @@ function metaOf({ meta = null }) {
 }
 
 /**
- * The options as {url, pairs, meta, stallLimitMs, drainLimitMs, name, mayLead, onError, handlesSignals}: a URL or null,
- * the core's keys and values in turn, bytes, and what the binding itself goes by.
+ * The options as {url, pairs, meta, stallLimitMs, drainLimitMs, name, namespace, mayLead, onError, handlesSignals}: a URL or
+ * null, the core's keys and values in turn, bytes, and what the binding itself goes by.
  */
 function shape(given, moreOptions = []) {
   if (given === null || typeof given !== 'object' || Array.isArray(given)) {
@@ -112,9 +112,20 @@ function shape(given, moreOptions = []) {
   const mayLead = options.candidate !== false && options.hidden !== true;
   const drainLimitMs = options.drainLimit ?? DRAIN_LIMIT_MS;
   const onError = errorHookOf(options.onError);
-  const { name, handleSignals: handlesSignals = true } = options;
+  const { name, namespace, handleSignals: handlesSignals = true } = options;
   checkType('handleSignals', handlesSignals, 'flag');
-  return { url, pairs, meta, stallLimitMs, drainLimitMs, name, mayLead, onError, handlesSignals };
+  return {
+    url,
+    pairs,
+    meta,
+    stallLimitMs,
+    drainLimitMs,
+    name,
+    namespace,
+    mayLead,
+    onError,
+    handlesSignals,
+  };
 }
 
 /** The core's election. What it refuses without the name of an option is where the election is held. */

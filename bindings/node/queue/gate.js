@@ -27,6 +27,7 @@ const { isServerFault } = require('./faults.js');
 const { healthOf } = require('./health.js');
 const { methodOf } = require('./overlay.js');
 const { GROUP, watchPrefix } = require('./prefixes.js');
+const { NAMESPACE, registerNames } = require('./register.js');
 
 /** @import { Methods, Store } from './gate-types.js' */
 
@@ -89,6 +90,7 @@ class Gate {
     const warn = (warning) => store.client && tell(election, 'warning', warning);
     this.#bulks = new Bulks(asNumber(options?.chunk), warn);
     this.name = election.toJSON().name;
+    this.resource = registerNames(store, this.name, election[NAMESPACE]);
     if (store.client) fences.key(this.resource()); // throws where there can be no register
   }
 
@@ -111,13 +113,6 @@ class Gate {
     if (client) watchPrefix(election, { prefix, client, isClosed });
     // A partition's owner fences its queue only once it owns the partition.
     if (!election[GROUP]) declareWhileOpen(election, isClosed);
-  }
-
-  /** What the register is called by: one for all queues of a prefix, or of a hash tag, as Redis Cluster needs it. */
-  resource(key = this.#store.prefix) {
-    const { prefix, client } = this.#store;
-    const [home] = (client && /^[^{}]*\{[^{}]+\}/.exec(key)) ?? [prefix];
-    return `${home}:${encodeURIComponent(this.name)}`;
   }
 
   /** The leadership that during() was given, or that of the caller's handler. */

@@ -11,8 +11,8 @@ const ALL = process.env.INTERREX_TESTS === 'all';
 const SHARE = COPIES.filter((copy) => ALL || !copy.endsWith('-first'));
 
 /** A leader as it is when it was stopped right after it was asked: it still believes in this token. */
-function frozenAt(leader) {
-  const election = new Election({ name: leader.toJSON().name, url: 'memory:' });
+function frozenAt(leader, namespace) {
+  const election = new Election({ name: leader.toJSON().name, namespace, url: 'memory:' });
   return Object.defineProperty(election, 'token', { value: leader.token, writable: true });
 }
 

@@ -1,7 +1,10 @@
 """`election.fence(queue)` on Redis and PostgreSQL: the view is fenced, and the queue is not."""
 
 import asyncio
+import contextlib
 import gc
+import json
+from pathlib import Path
 from unittest import mock
 
 import psycopg
@@ -16,6 +19,7 @@ from interrex.bullmq import claim, during, feed_queue, origin, resource_of
 from interrex.fence import FencedError
 from interrex.testing import AioTestElection, AioTestPartitions
 
+REGISTERS = json.loads((Path(__file__).parents[2] / "queue/registers.json").read_bytes())
 YEARLY = {"pattern": "0 0 1 1 *"}
 
 
@@ -39,8 +43,8 @@ class Frozen(aio.Election):
 
     token = None
 
-    def __init__(self, leader):
-        super().__init__(leader.name, url="memory:")
+    def __init__(self, leader, namespace=None):
+        super().__init__(leader.name, namespace=namespace, url="memory:")
         self.token = leader.token
 
 
@@ -143,6 +147,38 @@ async def test_claim_during_and_resource_of(store, leader, name, closed):
     assert resource_of(view) == f"{'bullmq' if 'backend' in store else 'bull'}:{name}"
     with pytest.raises(ConfigError, match="not fenced"):
         resource_of(queue)
+
+
+async def test_a_leader_fences_out_no_other_namespace(store, name, closed):
+    queue, views = closed(Queue(name, store)), []
+    async with contextlib.AsyncExitStack() as stack:
+        for namespace in (None, "staging", "{interrex}"):
+            leader = aio.Election(name, namespace=namespace, url="memory:", timeout=60)
+            await stack.enter_async_context(leader)
+            await leader.wait_leader(LIMIT)
+            former = Frozen(leader, namespace).fence(queue)
+            await lead_again(leader)
+            views.append(leader.fence(queue))
+            await views[-1].add("job", {})
+            with pytest.raises(FencedError):
+                await former.add("job", {})
+        for view in views:
+            await view.add("job", {})
+    assert await count_of(queue) == 6
+
+
+@pytest.mark.parametrize("case", REGISTERS, ids=lambda case: case["resource"])
+async def test_registers_have_the_names_that_node_gives_them(case, on_redis, closed):
+    options = {**on_redis, "prefix": case.get("prefix", "bull")}
+    queue = closed(Queue(case.get("queue", "mail"), options))
+    election = aio.Election(case["name"], namespace=case.get("namespace"), url="memory:")
+    assert resource_of(election.fence(queue)) == case["resource"]
+
+
+async def test_a_partition_has_the_namespace_of_its_group(on_redis, closed):
+    group = aio.Partitions("mail", namespace="eu", url="memory:", partitions=2)
+    view = group.election(1).fence(closed(Queue("mail", on_redis)))
+    assert resource_of(view) == "bull:eu/mail%2F1"
 
 
 async def test_a_view_is_fenced_once(store, leader, name, closed):

@@ -20,7 +20,8 @@ from interrex._feed.item import Jobs
 from interrex._feed.reach import ANSWER_S, silence
 from interrex._feed.state import now_ms
 from interrex._feed.store import Batch, Entry, Extent, Mark, Stored
-from interrex._queue.gate import _encoded, _refusing
+from interrex._queue.gate import _refusing
+from interrex._queue.register import encoded
 from interrex._types import Token
 
 _TEXT = (str, bytes)
@@ -61,9 +62,9 @@ class RedisStore:
         checks_workers: bool = False,
     ) -> None:
         self._checks_workers = checks_workers
-        self.key: str = queue.toKey(f"interrex:feed:{_encoded(name)}:position")
+        self.key: str = queue.toKey(f"interrex:feed:{encoded(name)}:position")
         self._keys = [self.key, *map(queue.toKey, ("wait", "paused", "prioritized"))]
-        self._register = f"{self.key}:fence:{_encoded(election)}"
+        self._register = f"{self.key}:fence:{encoded(election)}"
         self._election = election
         self._commands = commands
         self._connection = Connection(queue.backend.connection.conn)

@@ -1,6 +1,6 @@
 """Who may add to a BullMQ queue: the leader, under the token that it had when the call began.
 
-The names of registers, origins and slots are stored data that Node reads and writes too. They must
+Origins and the ids of slots are stored data that Node reads and writes too. They must
 never differ from those of its fenced queues.
 """
 
@@ -13,7 +13,6 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any, Protocol
-from urllib.parse import quote
 
 from interrex import fence
 from interrex._errors import ConfigError, FencedError, NotLeaderError
@@ -23,6 +22,7 @@ from interrex._member.leadership import BaseLeadership
 from interrex._queue.bulk import Bulks
 from interrex._queue.failing_adds import Producer
 from interrex._queue.health import health_of
+from interrex._queue.register import encoded, register_names
 from interrex._types import Token
 
 Add = Callable[..., Awaitable[Any]]
@@ -52,7 +52,6 @@ LEADERSHIP: ContextVar[BaseLeadership[Any] | None] = ContextVar(
 )
 _CALL: ContextVar[_Call | None] = ContextVar("interrex.bullmq.call", default=None)
 
-_HASH_TAG = re.compile(r"[^{}]*\{[^{}]+\}")
 # For a transaction redis-py quotes the reply, inside a message of its own.
 _REFUSAL = re.compile(r"\bFENCED:? (.+ may write no more)")
 _CLUSTER_REFUSAL = re.compile(r"CROSSSLOT|CrossSlotError|MovedError|map to the same key slot")
@@ -67,11 +66,6 @@ _TOO_EARLY = (
 )
 
 
-def _encoded(text: str) -> str:
-    """Return what JavaScript's encodeURIComponent does."""
-    return quote(text, safe="!*'()")
-
-
 class Gate:
     def __init__(
         self, election: BaseElection, store: Store, chunk: int | None, slot: Slot | None
@@ -83,6 +77,9 @@ class Gate:
         # A transaction stops no other client of PostgreSQL.
         self.bulks = Bulks(election.name, chunk, warns=store.is_redis)
         self.slot = slot
+        self.resource = register_names(
+            store.prefix, election.name, election._namespace, is_redis=store.is_redis
+        )
         self.before_add: Callable[[], None] = lambda: None
         self.producer: Producer | None = None  # none for a mock
         self.queue_name: str | None = None  # none for a flow producer
@@ -91,11 +88,6 @@ class Gate:
         self._turns: weakref.WeakValueDictionary[str, asyncio.Lock] = weakref.WeakValueDictionary()
         if store.is_redis:
             fence.redis.key(self.resource(store.prefix))  # raises where there can be no register
-
-    def resource(self, key: str) -> str:
-        """Return the name of the register: one per prefix, or per hash tag for Redis Cluster."""
-        tagged = self._store.is_redis and _HASH_TAG.match(key)
-        return f"{tagged[0] if tagged else self._store.prefix}:{_encoded(self.election.name)}"
 
     def token(self, expected: Token | None = None) -> Token:
         """Return this member's token, which has to be the expected one, or the author's."""
@@ -142,7 +134,7 @@ class Gate:
                 f"the slot of the job {name!r} is {slot!r:.60}: it must be an int or a "
                 "non-empty str"
             )
-        return {**signed, "jobId": f"{_encoded(self.election.name)}-{_encoded(str(slot))}"}
+        return {**signed, "jobId": f"{encoded(self.election.name)}-{encoded(str(slot))}"}
 
     def signed_entry(self, token: Token, entry: Mapping[str, Any]) -> dict[str, Any]:
         """Return a job of a bulk, or a flow with all its children, signed."""

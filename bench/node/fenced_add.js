@@ -6,34 +6,45 @@ const { takeTurns } = require('./turns.js');
 
 const [url, side] = process.argv.slice(2);
 
+/** @returns {Promise<{ plain: Queue<any, any, any, any, any, any, any>, fence: () => any }>} */
 async function open() {
-  const queue = url.startsWith('postgres')
+  const plain = url.startsWith('postgres')
     ? new Queue(
         side,
         { connection: { connectionString: url, migrate: true } },
         createPostgresBackend,
       )
     : new Queue(side, { connection: { url } });
-  if (side === 'theirs') return queue;
+  if (side === 'theirs') return { plain, fence: () => plain };
   const { Election } = require('interrex');
-  const election = new Election({ name: 'bench', url, links: 'off', profile: 'steady' });
+  const election = new Election({ name: 'bench', url, links: 'off' });
   await election.start();
   await election.whenLeader();
-  return election.fence(queue);
+  return { plain, fence: () => election.fence(plain) };
 }
 
 const opened = open();
 
 void takeTurns({
-  /** The milliseconds of each add. @param {number} count */
-  async add(count) {
-    const queue = await opened;
-    const times = [];
-    for (let n = 0; n < count; n++) {
+  /**
+   * The milliseconds of each step.
+   *
+   * @param {{ steps: number, at_once: number, bulk: number, size: number, is_new_view: boolean }} shape
+   */
+  async add({ steps, at_once: atOnce, bulk, size, is_new_view: isNewView }) {
+    const { plain, fence } = await opened;
+    const [kept, text, times] = [fence(), 'x'.repeat(size), []];
+    for (let customer = 0; customer < steps; customer++) {
+      const data = size ? { customer, text } : { customer };
+      const jobs = Array.from({ length: bulk }, () => ({ name: 'remind', data }));
       const began = performance.now();
-      await queue.add('remind', { customer: n });
+      const queue = isNewView ? fence() : kept;
+      if (bulk) await queue.addBulk(jobs);
+      else if (atOnce === 1) await queue.add('remind', data);
+      else await Promise.all(Array.from({ length: atOnce }, () => queue.add('remind', data)));
       times.push(performance.now() - began);
     }
+    await plain.drain();
     return times;
   },
 });

@@ -6,24 +6,41 @@ import asyncio
 import json
 import sys
 import time
+from collections.abc import Callable
+from typing import Any
 
 from bullmq import Queue
 
 from interrex.aio import Election
 
 
+async def times_of(fence: Callable[[], Any], shape: dict[str, int]) -> list[float]:
+    """Return the milliseconds of each step."""
+    kept, text, times = fence(), "x" * shape["size"], []
+    for customer in range(shape["steps"]):
+        data = {"customer": customer, "text": text} if text else {"customer": customer}
+        jobs = [{"name": "remind", "data": data} for _ in range(shape["bulk"])]
+        began = time.perf_counter()
+        queue = fence() if shape["is_new_view"] else kept
+        if jobs:
+            await queue.addBulk(jobs)
+        elif shape["at_once"] == 1:
+            await queue.add("remind", data)
+        else:
+            await asyncio.gather(*(queue.add("remind", data) for _ in range(shape["at_once"])))
+        times.append(1e3 * (time.perf_counter() - began))
+    return times
+
+
 async def main(url: str, side: str) -> None:
     backend = {"backend": "postgres"} if url.startswith("postgres") else {}
     queue = Queue(side, {"connection": url, **backend})
-    async with Election(f"bench-{side}", url=url, links="off", profile="steady") as election:
+    async with Election(f"bench-{side}", url=url, links="off") as election:
         await election.wait_leader()
-        producer = election.fence(queue) if side == "ours" else queue
+        fence = (lambda: election.fence(queue)) if side == "ours" else (lambda: queue)
         while line := await asyncio.to_thread(sys.stdin.readline):
-            times = []
-            for n in range(json.loads(line)[1]):
-                began = time.perf_counter()
-                await producer.add("remind", {"customer": n})
-                times.append(1e3 * (time.perf_counter() - began))
+            times = await times_of(fence, json.loads(line)[1])
+            await queue.drain()
             print(json.dumps(times), flush=True)
     await queue.close()
 

@@ -35,6 +35,9 @@ function isOfAbandonedRun(token) {
   );
 }
 
+/** The last text that was checked. A leader prints the same one for each write. */
+let checked = '';
+
 /** The text of a token. */
 function print(token) {
   if (token === null) {
@@ -44,14 +47,15 @@ function print(token) {
     );
   }
   const text = `${token?.term}-${token?.incarnation}`;
-  if (parse(text) === null) {
+  if (text !== checked && parse(text) === null) {
     throw configError(
       `the token is ${shown(token)}: it must be the token of a leadership, { term, incarnation }`,
     );
   }
   if (isOfAbandonedRun(token))
     throw new FencedError('the run was aborted, and abandoned after drainLimit');
-  return text;
+  if (text !== checked) checked = text;
+  return checked;
 }
 
 /** A FencedError, if that is what a driver's error tells, in its own words or in those of its cause; else the error itself. */

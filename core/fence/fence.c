@@ -16,6 +16,7 @@ static const struct {
     {"outbox_advance", irx__sql_outbox_advance},
     {"outbox_read", irx__sql_outbox_read},
     {"queue_add", irx__sql_queue_add},
+    {"queue_bulk", irx__lua_queue_bulk},
     {"queue_claim", irx__sql_queue_claim},
     {"queue_fetch", irx__sql_queue_fetch},
     {"queue_hold", irx__sql_queue_hold},

@@ -11,6 +11,7 @@ const fences = require('../fence/redis.js');
 const { withTexts } = require('../fence/texts.js');
 const tokens = require('../fence/token.js');
 const { withClusterAdvice } = require('../queue/cluster.js');
+const { addersOf } = require('../queue/one-script.js');
 const { Connection } = require('./connection.js');
 
 /** @import { Token } from '../index.js' */
@@ -230,10 +231,8 @@ class RedisStore {
     const parts = `${isFenced} ${keyCount} ${adders}`;
     const known = this.#commands.get(client)?.get(parts);
     if (known) return known;
-    const functions = adders
-      .map((name) => this.#library.scripts.get(name))
-      .map((script) => `{${script?.numberOfKeys}, function(KEYS, ARGV)\n${script?.lua}\nend}`);
-    const text = `local ADDERS = {${functions}}\n${texts.lua}`;
+    const { scripts } = this.#library;
+    const text = addersOf(adders.flatMap((name) => scripts.get(name) ?? [])) + texts.lua;
     const lua = isFenced ? fences.before(text) : text;
     const command = `interrex:feed:${keyCount}:${createHash('sha1').update(lua).digest('hex')}`;
     client.defineCommand(command, { lua, numberOfKeys: keyCount + Number(isFenced) });

@@ -122,4 +122,4 @@ class Bulks {
   }
 }
 
-module.exports = { Bulks };
+module.exports = { Bulks, LARGE };

@@ -6,7 +6,9 @@
 const { bindSocketTimeout } = require('../common/socket-timeout.js');
 const fences = require('../fence/redis.js');
 const { refusal } = require('../fence/token.js');
+const { Bursts } = require('./burst.js');
 const { execute } = require('./execute.js');
+const { sendAsOne } = require('./one-script.js');
 const { scriptOf, scriptsIn } = require('./scripts.js');
 
 /** What a fenced client sends in place of an adding script. */
@@ -18,82 +20,124 @@ const SUFFIX = ':fenced';
  */
 function fence(client, scripts, stands) {
   bindSocketTimeout(client);
+  const commands = new Map(); // joining a name for each add would cost more than its lookup
   for (const [name, { lua, numberOfKeys }] of scripts) {
+    commands.set(name, name + SUFFIX);
     client.defineCommand(name + SUFFIX, {
       lua: fences.before(lua),
       numberOfKeys: numberOfKeys + 1,
     });
   }
 
-  // The keys, the register, the arguments, the token.
-  const behind = (name, args, home = args[0]) => {
-    const { numberOfKeys } = scripts.get(name);
+  let last = {};
+  const addOf = (name, args, home = args[0]) => {
     const { resource, token } = stands(home);
-    const keys = args.slice(0, numberOfKeys);
-    return [...keys, fences.key(resource), ...args.slice(numberOfKeys), token];
+    if (resource !== last.resource || token !== last.token)
+      last = { resource, token, register: fences.key(resource) };
+    return { name, args, proof: last };
   };
-
-  const call = async (name, run) => {
+  // The command, and its words: the keys, the register, the arguments, the token.
+  const behind = ({ name, args, proof }) => {
+    const words = args.toSpliced(scripts.get(name).numberOfKeys, 0, proof.register);
+    words.push(proof.token);
+    return [commands.get(name), words];
+  };
+  const sendAlone = async (add) => {
     try {
-      return await run(name + SUFFIX);
+      const [command, words] = behind(add);
+      return await (client.runCommand ? client.runCommand(command, words) : client[command](words));
     } catch (error) {
       throw refusal(error);
     }
   };
+  const asOne = (adds) => sendAsOne(client, scripts, adds);
+  const bursts = new Bursts(sendAlone, asOne);
+  const send = (name, args) => {
+    try {
+      return bursts.send(addOf(name, args));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  };
+  const multi = (...args) => {
+    bursts.flush();
+    return transaction(client, args, { scripts, addOf, behind, asOne });
+  };
   const own = {
     runCommand: (name, args) =>
-      scripts.has(name)
-        ? call(name, (fenced) => client.runCommand(fenced, behind(name, args)))
-        : client.runCommand(name, args),
-    multi: (...args) => transaction(client, client.multi(...args), scripts, behind),
+      scripts.has(name) ? send(name, args) : (bursts.flush(), client.runCommand(name, args)),
+    multi,
     // All or nothing: of many jobs none is added once a later leader has written.
-    pipeline: (...args) => transaction(client, client.multi(...args), scripts, behind),
+    pipeline: multi,
   };
   return stand(client, (key) => {
-    if (scripts.has(key)) {
-      return (...args) => call(key, (fenced) => client[fenced](behind(key, args.flat())));
-    }
-    return key in client ? own[key] : undefined;
+    if (scripts.has(key)) return (...args) => send(key, args.flat());
+    if (key in own) return key in client ? own[key] : undefined;
+    bursts.flush();
+    return undefined;
   });
 }
 
-/** A transaction that is refused as a whole: all that it adds stands under one register. */
-function transaction(client, commands, scripts, behind) {
-  const send = scriptsIn(client, commands);
+/**
+ * A transaction that is refused as a whole: all that it adds stands under one register. While it has nothing but adds, it
+ * only collects them, so that they can go as one script.
+ */
+function transaction(client, given, { scripts, addOf, behind, asOne }) {
+  const adds = [];
   const calls = [];
-  let home;
-  let adds = false;
-  let failure;
+  let commands, queue, failure;
   const run = (name, args) => {
+    open();
     calls.push([name, args]);
-    send(name, args);
+    queue(name, args);
     return it;
+  };
+  const open = () => {
+    if (commands) return commands;
+    commands = client.multi(...given);
+    queue = scriptsIn(client, commands);
+    for (const add of adds) run(...behind(add));
+    return commands;
   };
   // Not every queue waits for each of its commands: what is wrong with one is told at the end, and nothing is sent.
   const add = (name, args) => {
-    adds = true;
-    home ??= args[0];
     try {
-      run(name + SUFFIX, behind(name, args, home));
+      const next = addOf(name, args, adds[0]?.args[0]);
+      adds.push(next);
+      if (commands) run(...behind(next));
     } catch (error) {
       failure ??= error;
     }
     return it;
   };
-  const it = stand(commands, (key) => {
-    if (scripts.has(key)) return (...args) => add(key, args.flat());
-    // A flow also calls scripts that add nothing, and Redis forgets those as well.
-    if (scriptOf(client, key)) return (...args) => run(key, args.flat());
-    if (key === 'runCommand' && key in commands)
-      return (name, args) => (scripts.has(name) ? add(name, args) : run(name, args));
-    if (key === 'exec') {
-      return async (...args) => {
-        if (failure) throw failure;
-        return adds ? execute(client, commands, calls, args) : commands.exec(...args);
+  const exec = async (...args) => {
+    if (failure) throw failure;
+    if (adds.length === 0) return open().exec(...args);
+    const sent = !commands && args.length === 0 && asOne(adds);
+    if (!sent) return execute(client, open(), calls, args);
+    const results = await sent;
+    for (const [error] of results) if (error) throw error; // not every queue looks at them
+    return results;
+  };
+  // BullMQ awaits what each add returns, and compares it with 0.
+  const own = { exec, then: undefined };
+  if (client.runCommand)
+    own.runCommand = (name, args) => (scripts.has(name) ? add : run)(name, args);
+  const it = new Proxy(own, {
+    get(_, key) {
+      if (key in own || typeof key === 'symbol') return own[key];
+      if (scripts.has(key)) return (...args) => add(key, args.flat());
+      // A flow also calls scripts that add nothing, and Redis forgets those as well.
+      if (scriptOf(client, key)) return (...args) => run(key, args.flat());
+      const value = open()[key];
+      if (typeof value !== 'function') return value;
+      return (...args) => {
+        const result = value.apply(commands, args);
+        return result === commands ? it : result;
       };
-    }
-    return undefined;
+    },
   });
+  if (given.length > 0) open();
   return it;
 }
 

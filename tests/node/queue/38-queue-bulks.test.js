@@ -24,11 +24,14 @@ const jobsOf = (length) => Array.from({ length }, (_, n) => ({ name: 'job', data
 const numbersOf = (jobs) => jobs.map(({ data }) => data.n);
 const leaderOf = (t) => leading(t, { name: freshName(), url: 'memory:', timeout: 60_000 });
 
-/** How many transactions Redis ran during `work`. */
+/** How many atomic calls Redis ran during `work`: transactions, or else scripts that each read the register once. */
 async function transactionsOf(work) {
   await redis.config('RESETSTAT');
   await work();
-  return Number(/cmdstat_exec:calls=(\d+)/.exec(await redis.info('commandstats'))?.[1] ?? 0);
+  const calls = await redis.info('commandstats');
+  return Number(
+    (/cmdstat_exec:calls=(\d+)/.exec(calls) ?? /cmdstat_get:calls=(\d+)/.exec(calls))[1],
+  );
 }
 
 for (const copy of SHARE) {

@@ -21,6 +21,7 @@ from interrex._feed.reach import ANSWER_S, silence
 from interrex._feed.state import now_ms
 from interrex._feed.store import Batch, Entry, Extent, Mark, Stored
 from interrex._queue.gate import _refusing
+from interrex._queue.one_script import adders_of
 from interrex._queue.register import encoded
 from interrex._types import Token
 
@@ -154,11 +155,8 @@ class RedisStore:
     def _script(self, adders: Mapping[str, Sequence[str]], *, is_fenced: bool) -> Any:
         parts = (is_fenced, *adders)
         if parts not in self._scripts:
-            functions = ",".join(
-                f"{{{len(keys)}, function(KEYS, ARGV)\n{self._commands[name].script}\nend}}"
-                for name, keys in adders.items()
-            )
-            text = f"local ADDERS = {{{functions}}}\n{_interrex.fence('feed')}"
+            scripts = ((len(keys), self._commands[name].script) for name, keys in adders.items())
+            text = f"{adders_of(scripts)}{_interrex.fence('feed')}"
             lua = fence.redis.before(text) if is_fenced else text
             self._scripts[parts] = self._connection.client.register_script(lua)
         return self._scripts[parts]

@@ -15,7 +15,7 @@ from interrex._errors import ConfigError, InterrexError
 Entries = Sequence[Mapping[str, Any]]
 
 # More jobs than this keep Redis busy for a good part of an election's default timeout.
-_LARGE = 5000
+LARGE = 5000
 
 
 def _jobs_in(entries: Entries) -> int:
@@ -66,7 +66,7 @@ class Bulks:
         return added
 
     def _weigh(self, part: Entries) -> None:
-        if not self._warns or (jobs := _jobs_in(part)) <= _LARGE:
+        if not self._warns or (jobs := _jobs_in(part)) <= LARGE:
             return
         self._warns = False
         LOGGER.warning(

@@ -16,6 +16,7 @@ from interrex import fence
 from interrex._errors import ConfigError
 from interrex._member.base import BaseElection
 from interrex._queue.gate import Add, Gate, Slot, _refusing
+from interrex._queue.one_script import Batch, in_one_script
 from interrex._queue.postgres import PostgresFence, is_postgres
 from interrex._queue.schedule import kept_scheduler
 from interrex._queue.watch import watch_of
@@ -33,11 +34,17 @@ def classes(*names: str) -> tuple[type, ...]:
     return tuple(getattr(library, name) for name in names) if library else ()
 
 
+def _proof(gate: Gate, key: str) -> tuple[str, str]:
+    resource, token = gate.proof(key)
+    return fence.redis.key(resource), token
+
+
 class _RedisFence:
     is_redis = True
 
     def __init__(self, queue: Any) -> None:
         self._commands = commands_of(queue)
+        self._backend = queue.backend
         self._client = queue.backend.connection.conn
         self.prefix: str = queue.prefix
 
@@ -45,14 +52,18 @@ class _RedisFence:
         # Each producer has its own table of scripts, even on a shared client.
         for name in filter(_ADDS.match, list(self._commands)):
             self._commands[name] = self._fenced(gate, self._commands[name].script)
+        if hasattr(self._backend, "addJobs"):
+            proof = functools.partial(_proof, gate)
+            self._backend.addJobs = in_one_script(self._backend, proof)
 
     def _fenced(self, gate: Gate, lua: str) -> Add:
         """Return what BullMQ calls in place of one of its scripts that add."""
         script = self._client.register_script(fence.redis.before(lua))
 
         async def run(keys: Sequence[str], args: Iterable[Any] = (), client: Any = None) -> Any:
-            resource, token = gate.proof(keys[0])
-            register = fence.redis.key(resource)
+            if isinstance(client, Batch):
+                return client.add(lua, keys, args)
+            register, token = _proof(gate, keys[0])
             return await _refusing(script([*keys, register], [*args, token], client))
 
         run.script = lua  # type: ignore[attr-defined]  # as on the original, for feeds

@@ -1,0 +1,89 @@
+"""Sends the adds of a bulk as one call of core/fence/queue_bulk.lua.
+
+That is as atomic as a transaction and much cheaper, and redis-py itself recovers from NOSCRIPT.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from typing import Any, Self
+
+from interrex import _interrex, fence
+from interrex._queue.bulk import LARGE
+
+Proof = Callable[[str], tuple[str, str]]  # from a key to the register and the token
+
+
+def adders_of(scripts: Iterable[tuple[int, str]]) -> str:
+    """Return the Lua that makes BullMQ's scripts callable, from their key counts and texts."""
+    functions = ",".join(f"{{{count}, function(KEYS, ARGV)\n{lua}\nend}}" for count, lua in scripts)
+    return f"local ADDERS = {{{functions}}}\n"
+
+
+class Batch:
+    """Takes the place of the transaction of one queue, where a script's keys never differ."""
+
+    def __init__(self, client: Any, scripts: dict[tuple[str, ...], Any], proof: Proof) -> None:
+        self._client = client
+        self._scripts = scripts
+        self._proof = proof
+        self._keys: dict[str, Sequence[str]] = {}
+        self._adds: list[tuple[str, list[Any]]] = []
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        pass
+
+    def add(self, lua: str, keys: Sequence[str], args: Iterable[Any]) -> None:
+        self._keys.setdefault(lua, keys)
+        self._adds.append((lua, list(args)))
+
+    async def execute(self) -> list[Any]:
+        texts = tuple(sorted(self._keys))  # Redis keeps each combination for good
+        if texts not in self._scripts:
+            adders = adders_of((len(self._keys[it]), it) for it in texts)
+            lua = fence.redis.before(f"{adders}{_interrex.fence('queue_bulk')}")
+            self._scripts[texts] = self._client.register_script(lua)
+        keys = [key for it in texts for key in self._keys[it]]
+        register, token = self._proof(keys[0])
+        words: list[Any] = []
+        for lua, args in self._adds:
+            words += (texts.index(lua) + 1, len(args), *args)
+        replies: list[Any]
+        replies, failed = await self._scripts[texts]([*keys, register], [*words, token])
+        if failed:
+            from redis.exceptions import ResponseError
+
+            raise ResponseError(replies[failed[0] - 1])
+        return replies
+
+
+class _Client:
+    """The queue's client, as BullMQ's ``addJobs`` gets it."""
+
+    def __init__(self, client: Any, proof: Proof) -> None:
+        self._client = client
+        self._proof = proof
+        self._scripts: dict[tuple[str, ...], Any] = {}
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._client, name)
+
+    def pipeline(self, *_: object, **__: object) -> Batch:
+        return Batch(self._client, self._scripts, self._proof)
+
+
+def in_one_script(backend: Any, proof: Proof) -> Callable[[Sequence[Any]], Awaitable[Any]]:
+    """Return what takes the place of a fenced backend's ``addJobs``."""
+    in_transaction, batching = backend.addJobs, copy.copy(backend)
+    batching.connection = copy.copy(backend.connection)
+    batching.connection.conn = _Client(backend.connection.conn, proof)
+
+    async def add_jobs(jobs: Sequence[Any]) -> Any:
+        # Redis answers other clients with BUSY during a long script.
+        return await (batching.addJobs if 0 < len(jobs) <= LARGE else in_transaction)(jobs)
+
+    return add_jobs

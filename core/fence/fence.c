@@ -16,10 +16,11 @@ static const struct {
     {"outbox_advance", irx__sql_outbox_advance},
     {"outbox_read", irx__sql_outbox_read},
     {"queue_add", irx__sql_queue_add},
+    {"queue_add_large", irx__sql_queue_add_large},
     {"queue_bulk", irx__lua_queue_bulk},
+    {"queue_call", irx__sql_queue_call},
     {"queue_claim", irx__sql_queue_claim},
-    {"queue_fetch", irx__sql_queue_fetch},
-    {"queue_hold", irx__sql_queue_hold},
+    {"queue_install", irx__sql_queue_install},
     {"queue_locate", irx__sql_queue_locate},
 };
 

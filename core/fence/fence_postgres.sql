@@ -1,66 +1,37 @@
--- Refuses, in PostgreSQL, the writes of a leader that was deposed meanwhile. Running it again changes nothing.
-
--- True, or an error of SQLSTATE IRX01. Until the transaction ends, no later leader gets past the same fence.
-CREATE OR REPLACE FUNCTION interrex_fence(fenced text, token text) RETURNS boolean
-LANGUAGE plpgsql SET search_path FROM CURRENT AS $interrex$
-DECLARE
-    given text[];
-    held record;
-BEGIN
-    -- Writes of one leader go side by side: they share the row. They also skip the regular expression, which is slow.
-    PERFORM FROM interrex_fences f WHERE f.resource = fenced AND f.term::text || '-' || f.incarnation = token FOR SHARE;
-    IF FOUND THEN
-        RETURN true;
-    END IF;
-    given := regexp_match(token, '^([1-9][0-9]{0,15})-([0-9a-f]{32})$');
-    IF fenced IS NULL OR given IS NULL THEN
-        RAISE EXCEPTION 'interrex: % is no fencing token, "term-incarnation"', coalesce(quote_literal(token), 'NULL')
-            USING ERRCODE = 'invalid_parameter_value';
-    END IF;
-    -- Former leaders' writes must not ask for the row's lock. Those that waited above share it, and would deadlock.
-    INSERT INTO interrex_fences AS f SELECT fenced, given[1]::bigint, given[2]
-        WHERE NOT EXISTS (SELECT FROM interrex_fences l WHERE l.resource = fenced AND l.term > given[1]::bigint)
-        ON CONFLICT (resource) DO UPDATE SET term = excluded.term, incarnation = excluded.incarnation
-        WHERE f.term < excluded.term;
-    IF FOUND THEN
-        RETURN true;
-    END IF;
-    SELECT * INTO held FROM interrex_fences f WHERE f.resource = fenced;
-    IF held.term = given[1]::bigint AND held.incarnation = given[2] THEN
-        RETURN true; -- another write of this leader was the first one
-    END IF;
-    RAISE EXCEPTION 'FENCED % has seen a write of term %: the leader of term % may write no more', fenced,
-        held.term || CASE WHEN held.term = given[1]::bigint THEN ' by another incarnation' ELSE '' END, given[1]
-        USING ERRCODE = 'IRX01';
-END
-$interrex$;
-
--- For a trigger on a table, whose argument names the resource: the token is the transaction's interrex.token.
-CREATE OR REPLACE FUNCTION interrex_fenced() RETURNS trigger
-LANGUAGE plpgsql SET search_path FROM CURRENT AS $interrex$
-BEGIN
-    PERFORM interrex_fence(TG_ARGV[0], current_setting('interrex.token', true));
-    RETURN NULL;
-END
-$interrex$;
-
--- The table comes last, because its absence marks a new installation. That one is closed to the roles of a public
--- REST API, to which default privileges may have opened it. An existing installation keeps its privileges.
+-- Refuses, in PostgreSQL, the writes of a leader that was deposed meanwhile. This can be run again, also concurrently, and it
+-- keeps the stored tokens.
 DO $interrex$
 DECLARE
-    existing oid := to_regclass('interrex_fences');
-    api_roles text := (
---#include api_roles.sql
-    );
+    path text := current_setting('search_path');
+    own name := current_schema();
+    home name := own;
+    api_roles text;
+    inherits boolean;
 BEGIN
-    CREATE TABLE IF NOT EXISTS interrex_fences (
-        resource text PRIMARY KEY,
-        term bigint NOT NULL,
-        incarnation text NOT NULL
-    );
-    IF api_roles IS NOT NULL AND to_regclass('interrex_fences')::oid IS DISTINCT FROM existing THEN
-        EXECUTE 'REVOKE ALL ON TABLE interrex_fences FROM PUBLIC, ' || api_roles;
-        EXECUTE 'REVOKE ALL ON FUNCTION interrex_fence(text, text), interrex_fenced() FROM PUBLIC, ' || api_roles;
+--#include create_lock.sql
+
+    -- A new fence goes in the first schema of the search path. "$user" is the last resort, because other roles do not search it.
+    IF to_regclass(quote_ident(own) || '.interrex_fences') IS NULL THEN
+        PERFORM set_config('search_path', replace(path, '$user', '$none'), true);
+        home := CASE WHEN has_schema_privilege(current_schema(), 'CREATE') THEN current_schema() ELSE own END;
     END IF;
+    -- The functions store this path, so they use the same table for every role.
+    PERFORM set_config('search_path', coalesce(quote_ident(home), ''), true);
+
+    -- A function of 0.9 has stored "$user". For the role of this schema's name, a new table takes the place of its own.
+    inherits := to_regclass('interrex_fences') IS NULL AND to_regrole(quote_ident(home)) IS NOT NULL AND EXISTS (
+        SELECT FROM pg_proc p JOIN pg_class c ON c.relnamespace = p.pronamespace AND c.relname = 'interrex_fences'
+        WHERE p.proname = 'interrex_fence' AND p.pronamespace = to_regnamespace('public') AND strpos(p.proconfig::text, '$user') > 0
+            AND has_schema_privilege(c.relnamespace, 'USAGE') AND has_table_privilege(c.oid, 'SELECT'));
+
+--#include create_fence.sql
+
+    IF inherits THEN
+        INSERT INTO interrex_fences SELECT * FROM public.interrex_fences;
+    END IF;
+
+--#include create_run.sql
+
+    PERFORM set_config('search_path', path, true);
 END
 $interrex$;

@@ -2,4 +2,4 @@
 -- transaction would keep the register locked against its successor. The condition depends on no row, so it runs first.
 SELECT * FROM (
 {query}
-) AS added WHERE (SELECT {schema}interrex_fence({resource}, {token}))
+) AS added WHERE (SELECT {fence})

@@ -24,7 +24,7 @@ from typing import NamedTuple
 
 import pytest
 from conftest import LIMIT, free_port
-from pages import PRODUCER_GUIDE, ROOT, applications, blocks_of, producer_files, producer_table
+from pages import ROOT, applications, producer_files, producer_table
 from private_servers import RedisServer, suspend
 from redis import Redis, ResponseError
 from route import Route
@@ -94,13 +94,6 @@ def jobs_in_redis(server):
 def jobs_in_postgres(server):
     rows = server.say("SELECT id, name, opts FROM bullmq.job WHERE queue = 'emails'")
     return sorted(Job.of(*row.split("|")) for row in rows.splitlines())
-
-
-def install_fence(server):
-    (block,) = (it for it in blocks_of(PRODUCER_GUIDE) if it.language == "sh")
-    arguments = re.fullmatch(r'npx interrex (.*) \| psql "\$DATABASE_URL"\n', block.text)[1]
-    sql = subprocess.check_output([ROOT / "build/interrex", *arguments.split()], text=True)
-    server.say(f"SET search_path = public; {sql}")
 
 
 def build(files, folder, checks_types):
@@ -414,7 +407,6 @@ def test_the_producer_of_the_readme_gives_each_item_one_job(own_redis, tmp_path)
 def test_the_producer_of_the_guide_gives_each_row_one_job(case, own_postgres, request, tmp_path):
     if case == "postgres":
         store = own_postgres
-        install_fence(store)
     else:
         store = request.getfixturevalue("own_redis")
         store.keep_writes()

@@ -93,6 +93,8 @@ class Server:
             self._say("ALTER ROLE postgres PASSWORD 'secret'")
         if not options.stock and not options.replica_of:
             self._say("CREATE SCHEMA app; GRANT USAGE ON SCHEMA app TO public")
+        if options.for_queues:  # a pooler does not pass BullMQ's search path on
+            self._say("ALTER DATABASE postgres SET search_path = bullmq, app")
         if options.pgbouncer:
             self._start_pooler()
 
@@ -103,6 +105,7 @@ class Server:
             f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n"
             "auth_type = any\npool_mode = transaction\n"
             "default_pool_size = 2\nserver_round_robin = 1\n"
+            + ("ignore_startup_parameters = options\n" if self.options.for_queues else "")
         )
         path = shutil.which("pgbouncer") or "/usr/sbin/pgbouncer"
         self.pooler = self._start_program(path, "pgbouncer.ini")
@@ -285,6 +288,7 @@ def main() -> None:
     parser.add_argument("--setting", action="append", default=[], help="name = 'value'")
     parser.add_argument("--replica-of", metavar="URL", help="be a streaming replica of that server")
     parser.add_argument("--pgbouncer", action="store_true", help="pool transactions at poolerUrl")
+    parser.add_argument("--for-queues", action="store_true", help="let BullMQ use that pooler")
     options = parser.parse_args()
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.SIG_IGN)  # meant for the test; the end of the input is for us

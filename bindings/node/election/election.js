@@ -34,6 +34,8 @@ const { POLLS, Polls } = require('../supervision/polls.js');
 const { Requests } = require('./requests.js');
 const { OFFER_JOBS, offerJobs, runNow } = require('../jobs/run-now.js');
 const { GRACE_EXTENSION } = require('../jobs/schedule/lateness.js');
+const { asBoolean } = require('../common/settings.js');
+const { MAY_CREATE } = require('../queue/postgres-database.js');
 const { NAMESPACE } = require('../queue/register.js');
 const { fencedView } = require('../queue/view.js');
 const { Pulse } = require('./pulse.js');
@@ -115,6 +117,7 @@ class Election extends NotingEmitter {
     this.#caughtUp = new CaughtUp(this.#handle, this.#requests);
     this.#carrier = new Carrier(this.#handle, options.transport);
     this.#credentials = options.credentials;
+    this[MAY_CREATE] = asBoolean(options.createTable) !== false;
     this.#standing = new Standing(this.#handle, this.#requests, this.#leaderships);
     this.#life = new Life(this.#steps(within, shaped), this.#carrier);
     this.#dependents = within ? null : new Dependents(options, (own) => new Election(own));

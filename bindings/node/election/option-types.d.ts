@@ -120,7 +120,10 @@ export interface CommonOptions<Meta, Text = never> {
   maxMembers?: number | Text | undefined;
   /** False: record a job's failure without the error's message. Default true. */
   storeJobErrors?: boolean | Text | undefined;
-  /** False: do not create the PostgreSQL table; `schema()` returns the SQL for it. Default true. */
+  /**
+   * False: create nothing in PostgreSQL. `schema()` returns the SQL for the election's table, and `sql.postgres` that for a
+   * queue's fence. Default true.
+   */
   createTable?: boolean | Text | undefined;
   /** Enables TLS, as `rediss://` does, and holds its settings. Default false. */
   tls?: boolean | Text | TlsOptions<Text> | undefined;

@@ -117,7 +117,7 @@ class Partitions extends EventEmitter {
       name: this.#election.toJSON().name,
       url: shaped.url ?? asText(process.env.INTERREX_URL),
     };
-    this.#options = { credentials: options.credentials };
+    this.#options = { credentials: options.credentials, createTable: options.createTable };
     this.#PartitionHandle = PartitionHandle;
     this.#reports = new Reports(this, this.#shaped.name);
     this.#ability = new Ability(this, this.#handle, this.#reports, shaped.mayLead);

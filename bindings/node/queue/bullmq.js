@@ -9,6 +9,7 @@ const { fence } = require('./client.js');
 const { CLAIMING, Gate, onRedis } = require('./gate.js');
 const { overlay } = require('./overlay.js');
 const { PostgresFence, isPostgres } = require('./postgres.js');
+const { MAY_CREATE } = require('./postgres-database.js');
 const { keptRepeatable, keptScheduler } = require('./schedule.js');
 
 /** @import { Methods, Sign } from './gate-types.js' */
@@ -120,7 +121,7 @@ function gateOnRedis(view, election, options) {
 
 /** @param {any} view @param {any} election @param {object} options */
 function gateOnPostgres({ backend }, election, options) {
-  const store = new PostgresFence(backend, () => gate);
+  const store = new PostgresFence(backend, () => gate, election[MAY_CREATE]);
   /** @type {Gate} */
   const gate = new Gate(election, options, store);
   Object.defineProperties(backend, Object.getOwnPropertyDescriptors(store.methods()));

@@ -4,36 +4,23 @@
 
 const { configError } = require('../common/error.js');
 const { withTexts } = require('../fence/texts.js');
-const { refusal } = require('../fence/token.js');
 const { overlay } = require('./overlay.js');
+const { Database, fill, passing } = require('./postgres-database.js');
 
 /** @import { Gate } from './gate.js' */
 /** @import { Store } from './gate-types.js' */
 
-const texts = withTexts(
-  {},
-  {
-    locate: 'queue_locate',
-    add: 'queue_add',
-    claim: 'queue_claim',
-    hold: 'queue_hold',
-    fetch: 'queue_fetch',
-  },
-);
-const ADDING = [
-  'add_job',
-  'add_jobs_bulk',
-  'add_flow',
-  'add_job_scheduler',
-  'update_job_scheduler',
-];
+const texts = withTexts({}, { add: 'queue_add', large: 'queue_add_large', claim: 'queue_claim' });
+const BULKS = ['add_jobs_bulk', 'add_flow'];
+const ADDING = ['add_job', ...BULKS, 'add_job_scheduler', 'update_job_scheduler'];
 const MAY_ADD = /^add_(?!log$)/;
 const READS = /^(get|has|is)_/;
-/** A result is smaller than its request, and a socket's buffer takes this much without a reader. */
-const LARGE_BYTES = 64 * 1024;
-const CURSOR = 'interrex_added';
-/** The SQLSTATEs of an undefined function and table. */
-const UNDEFINED = ['42883', '42P01'];
+/** What a socket's buffer takes without a reader. */
+const BUFFER_BYTES = 64 * 1024;
+/** What a row of the result needs beside a custom id, or with a generated one. */
+const ROW_BYTES = 30;
+/** A job of a bulk, up to its custom id. */
+const JOB = /\{"queue":"(?:[^"\\]|\\.)*","id":"?((?:[^"\\]|\\.)*)/g;
 
 /** @param {any} backend */
 const isPostgres = (backend) =>
@@ -43,34 +30,32 @@ const isPostgres = (backend) =>
 const unsupported = (why) =>
   configError(`this queue adds jobs in an unsupported way, so none was added: ${why}`);
 
-/** @param {string} template @param {Record<string, string>} parts */
-const fill = (template, parts) => template.replace(/\{(\w+)\}/g, (_, name) => parts[name]);
+/** BullMQ's command as a subquery. @param {string} sql */
+function queryOf(sql) {
+  const query = sql.replace(/^--.*\n/gm, '').replace(/;\s*$/, '');
+  if (!query.startsWith('SELECT') || query.includes(';'))
+    throw unsupported('its command is not a single query');
+  return query;
+}
 
-/** Commits a query before its rows are sent. @param {any} pool @param {string} query @param {unknown[]} params */
-async function queryHeld(pool, query, params) {
-  const client = await pool.connect();
-  const ignore = () => {}; // the query rejects too
-  client.on('error', ignore);
-  try {
-    await client.query(fill(texts.hold, { cursor: CURSOR, query }), params);
-    const [fetched] = await client.query(fill(texts.fetch, { cursor: CURSOR }));
-    client.off('error', ignore).release();
-    return fetched;
-  } catch (error) {
-    client.release(true);
-    throw error;
-  }
+/** Whether the result, an id for each job, may exceed the buffer. It is smaller than the request. @param {string} command @param {unknown[]} params */
+function hasLargeResult(command, params) {
+  const jobs = BULKS.includes(command) ? String(params.at(-1)) : '';
+  if (jobs.length <= BUFFER_BYTES) return false;
+  if (jobs.includes('"dedupId":"')) return true; // such a job can get another's id, of any length
+  let bytes = 0;
+  for (const [, id] of jobs.matchAll(JOB)) bytes += ROW_BYTES + Buffer.byteLength(id);
+  return bytes === 0 || bytes > BUFFER_BYTES;
 }
 
 /** @implements {Store} */
 class PostgresFence {
   #plain;
   #gate;
-  /** @type {string | undefined} What qualifies the function's name, once it was found. */
-  #schema;
+  #database;
 
-  /** @param {any} backend @param {() => Gate} gate */
-  constructor(backend, gate) {
+  /** @param {any} backend @param {() => Gate} gate @param {boolean} mayCreate */
+  constructor(backend, gate, mayCreate) {
     if (['run', 'query', 'addFlow'].some((name) => typeof backend[name] !== 'function'))
       throw configError(
         "the queue can't be fenced: its PostgreSQL backend is not that of BullMQ 6",
@@ -83,15 +68,18 @@ class PostgresFence {
       addFlow: backend.addFlow,
     });
     this.#gate = gate;
+    this.#database = new Database(this.#plain, mayCreate);
   }
 
   /** The methods that take the place of the backend's. */
   methods() {
     const plain = this.#plain;
     const fenced = overlay(plain, { query: this.#add.bind(this) });
+    const large = overlay(plain, { query: this.#addLarge.bind(this) });
     /** @param {string} command @param {unknown[]} params */
     const run = async (command, params) => {
-      if (ADDING.includes(command)) return fenced.run(command, params);
+      if (ADDING.includes(command))
+        return (hasLargeResult(command, params) ? large : fenced).run(command, params);
       if (MAY_ADD.test(command) || (this.#gate().awaitsWrite && !READS.test(command)))
         throw unsupported(`its command ${command} is unknown`);
       return plain.run(command, params);
@@ -114,49 +102,35 @@ class PostgresFence {
   }
 
   raise() {
-    return this.#send(texts.claim, []);
+    return this.#send(texts.claim, '', []);
   }
 
   /** @param {string} sql @param {unknown[]} params */
   async #add(sql, params) {
-    const query = sql.replace(/^--.*\n/gm, '').replace(/;\s*$/, '');
-    if (!query.startsWith('SELECT') || query.includes(';'))
-      throw unsupported('its command is not a single query');
-    return this.#send(texts.add, params, query);
+    return this.#send(texts.add, queryOf(sql), params);
   }
 
-  /** @param {string} template @param {unknown[]} params @param {string} [query] */
-  async #send(template, params, query = '') {
+  /** @param {string} template @param {string} query @param {unknown[]} params */
+  async #send(template, query, params) {
     const { resource, token } = this.#gate().stands();
-    const schema = (this.#schema ??= await this.#locate());
-    const [at, all] = [params.length, [...params, resource, token]];
-    const sql = fill(template, { query, schema, resource: `$${at + 1}`, token: `$${at + 2}` });
-    const isLarge = params.some((it) => typeof it === 'string' && it.length > LARGE_BYTES);
-    try {
-      return await (isLarge
-        ? queryHeld(this.#plain.connection.pool, sql, all)
-        : this.#plain.query(sql, all));
-    } catch (/** @type {any} */ error) {
-      if (!UNDEFINED.includes(error?.code) || !error.message.includes('interrex_fence'))
-        throw refusal(error);
-      this.#schema = undefined;
-      throw this.#notInstalled(error);
-    }
-  }
-
-  async #locate() {
-    const [found] = (await this.#plain.query(texts.locate)).rows;
-    if (!found) throw this.#notInstalled();
-    return found.is_public ? 'public.' : '';
-  }
-
-  /** @param {Error} [cause] */
-  #notInstalled(cause) {
-    const error = configError(
-      `the queue's database has no fence in the schema public or ${this.prefix}, so no job was added. Install it once: ` +
-        'npx interrex fence postgres | psql "$DATABASE_URL"',
+    const at = params.length;
+    return this.#database.query(
+      (fences) => fill(template, { query, fence: passing(fences, `$${at + 1}`, `$${at + 2}`) }),
+      [...params, resource, token],
     );
-    return cause ? Object.assign(error, { cause }) : error;
+  }
+
+  /** A bulk's parameters are all texts. @param {string} sql @param {unknown[]} params */
+  async #addLarge(sql, params) {
+    const query = queryOf(sql).replace(/\$(\d+)/g, (_, n) => `($1[${n}])`);
+    const { resource, token } = this.#gate().stands();
+    const at = params.length;
+    const rows = await this.#database.call(
+      (fences) =>
+        fill(texts.large, { query, fence: passing(fences, `$1[${at + 1}]`, `$1[${at + 2}]`) }),
+      [...params, resource, token],
+    );
+    return { rows };
   }
 }
 

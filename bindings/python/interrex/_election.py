@@ -120,7 +120,8 @@ class Election(ThreadCalls, ThreadPeriods, ThreadPolls, ThreadLocks, QueueFencin
     store_job_errors : bool, default True
         False: record a job's failure without the exception's message.
     create_table : bool, default True
-        False: do not create the PostgreSQL table; `schema` returns the SQL for it.
+        False: create nothing in PostgreSQL. `schema` returns the SQL for the election's table, and
+        `interrex.fence` has that for a queue's fence.
     tls : bool, default False
         True: TLS for ``redis://``, too; ``rediss://`` always uses it.
     tls_ca, tls_cert, tls_key : str, bytes or os.PathLike, optional

@@ -233,31 +233,6 @@ it('a large bulk causes no warning about Redis', async (t) => {
   assert.deepEqual(namesOf(leader, 'warning'), []);
 });
 
-it('without the fence it says what to run, and works as soon as that was done', async (t) => {
-  await admin.query('CREATE DATABASE bare');
-  const url = Object.assign(new URL(server.url), { pathname: '/bare' }).href;
-  const [leader, queue, client] = [await leaderOf(t), queueOf(t, url), await connect(url)];
-  t.after(() => client.end());
-  const view = leader.fence(queue);
-  const advice = refused(
-    /no fence in the schema public or bullmq.*interrex fence postgres \| psql/,
-  );
-  await assert.rejects(view.add('job', {}), advice);
-  await assert.rejects(claim(view), advice);
-
-  await client.query(`SET search_path = bullmq; ${sql.postgres}`);
-  await view.add('job', {});
-  await client.query(`SET search_path = public; ${sql.postgres}`);
-  const former = frozenAt(leader).fence(queue);
-  await leadAgain(leader);
-  await view.add('job', {});
-  await assert.rejects(former.add('job', {}), FENCED, 'a second installation changes nothing');
-
-  await client.query('DROP FUNCTION bullmq.interrex_fence, public.interrex_fence');
-  await assert.rejects(view.add('job', {}), advice);
-  assert.equal(await countOf(queue), 2);
-});
-
 it('a way of adding that is unknown is refused before it is sent', async (t) => {
   const leader = await leaderOf(t);
   for (const addJob of [

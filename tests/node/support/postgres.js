@@ -58,7 +58,8 @@ class PostgresServer {
 
 /**
  * `url` and `socketUrl` lead to it. With `secure` TCP takes TLS and a password only: the URL has both.
- * `settings` are lines of postgresql.conf. With `pgbouncer`, `poolerUrl` leads through one in transaction mode.
+ * `settings` are lines of postgresql.conf. With `pgbouncer`, `poolerUrl` leads through one in transaction mode, which BullMQ can
+ * use with `forQueues`.
  * Tables are created in the schema `app`, or with `stock` in `public`, as in a new database.
  */
 async function startPostgres({
@@ -69,6 +70,7 @@ async function startPostgres({
   settings = [],
   replicaOf,
   pgbouncer,
+  forQueues,
 } = {}) {
   const args = ['--max-connections', `${maxConnections}`];
   if (!fsync) args.push('--no-fsync');
@@ -76,6 +78,7 @@ async function startPostgres({
   if (stock) args.push('--stock');
   if (replicaOf) args.push('--replica-of', replicaOf.url);
   if (pgbouncer) args.push('--pgbouncer');
+  if (forQueues) args.push('--for-queues');
   for (const setting of settings) args.push('--setting', setting);
   const server = new PostgresServer(args);
   return Object.assign(server, JSON.parse(await server.line()));

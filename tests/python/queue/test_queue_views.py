@@ -7,14 +7,14 @@ import json
 from pathlib import Path
 from unittest import mock
 
-import psycopg
 import pytest
 from bull_worker import process_jobs
 from bullmq import FlowProducer, Queue
 from conftest import LIMIT, eventually
+from queue_members import Frozen, count_of, lead_again
 from redis import Redis
 
-from interrex import ConfigError, Election, NotLeaderError, Partitions, aio, fence
+from interrex import ConfigError, Election, NotLeaderError, Partitions, aio
 from interrex.bullmq import claim, during, feed_queue, origin, resource_of
 from interrex.fence import FencedError
 from interrex.testing import AioTestElection, AioTestPartitions
@@ -38,33 +38,8 @@ WAYS = {
 IDS = iter(range(10**6))
 
 
-class Frozen(aio.Election):
-    """A leader that was stopped right after it was asked: it still believes in this token."""
-
-    token = None
-
-    def __init__(self, leader, namespace=None):
-        super().__init__(leader.name, namespace=namespace, url="memory:")
-        self.token = leader.token
-
-
-async def count_of(queue):
-    kinds = ("waiting", "delayed", "prioritized", "waiting-children")
-    return sum((await queue.getJobCounts(*kinds)).values())
-
-
-async def lead_again(leader):
-    await leader.resign()
-    return await leader.wait_leader(LIMIT)
-
-
 async def until(condition):
     await asyncio.to_thread(eventually, condition)
-
-
-def execute(url, sql, *params):
-    with psycopg.connect(url, autocommit=True) as connection:
-        connection.execute(sql, params or None)
 
 
 @pytest.fixture
@@ -76,7 +51,6 @@ async def leader(name):
 
 @pytest.fixture
 def on_postgres(shared_postgres):
-    execute(shared_postgres.url, f"SET search_path = public; {fence.sql.postgres}")
     return {"backend": "postgres", "connection": shared_postgres.url}
 
 
@@ -230,42 +204,6 @@ async def test_it_uses_the_connection_of_the_queue(closes_view, own_redis, leade
     await (view if closes_view else flows).close()
     assert await view.add(flow_in(name)) is await flows.add(flow_in(name)) is None
     await until(lambda: connections() == before)
-
-
-async def test_a_large_bulk_is_committed_before_its_ids_are_sent(on_postgres, leader, name, closed):
-    """Otherwise a leader that froze without reading them would block its successor."""
-    queue, other = closed(Queue(name, on_postgres)), closed(Queue(name, on_postgres))
-    former, plain_run, committed = Frozen(leader).fence(queue), queue.backend.connection.run, []
-    jobs = [{"name": "job", "data": {}, "opts": {"jobId": f"{n:x>500}"}} for n in range(200)]
-
-    async def run(sql, params):
-        before = await count_of(other)
-        result = await plain_run(sql, params)
-        committed.extend([before] * (len(result.rows) == len(jobs)))
-        return result
-
-    with mock.patch.object(queue.backend.connection, "run", run):
-        added = await former.addBulk(jobs)
-    assert [job.id for job in added] == [job["opts"]["jobId"] for job in jobs]
-    assert committed == [len(jobs)]
-    assert (await plain_run("SELECT FROM pg_cursors WHERE is_holdable", [])).rowcount == 0
-    await lead_again(leader)
-    await claim(leader.fence(queue))
-    with pytest.raises(FencedError):
-        await former.addBulk(jobs)
-
-
-async def test_without_the_sql_fence_it_says_what_to_run(own_postgres, leader, name, closed):
-    queue = closed(Queue(name, {"backend": "postgres", "connection": own_postgres.url}))
-    view, advice = leader.fence(queue), "public or bullmq.*interrex fence postgres"
-    with pytest.raises(ConfigError, match=advice):
-        await view.add("job", {})
-    execute(own_postgres.url, f"SET search_path = bullmq; {fence.sql.postgres}")
-    await view.add("job", {})
-    execute(own_postgres.url, "DROP FUNCTION bullmq.interrex_fence")
-    with pytest.raises(ConfigError, match=advice):
-        await view.add("job", {})
-    assert await count_of(queue) == 1
 
 
 @pytest.mark.parametrize("command", ["add_job_v2", "insert_job"])

@@ -77,7 +77,11 @@ def install(
     view: Any, queue: Any, election: BaseElection, chunk: int | None, slot: Slot | None
 ) -> None:
     """Fence `view`, which is a copy of `queue`."""
-    store = PostgresFence(view.backend) if is_postgres(view) else _RedisFence(view)
+    store = (
+        PostgresFence(view.backend, may_create=election._may_create)
+        if is_postgres(view)
+        else _RedisFence(view)
+    )
     gate = Gate(election, store, chunk, slot)
     watch = watch_of(queue)
     watch.views.add(view)

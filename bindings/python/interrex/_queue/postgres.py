@@ -5,25 +5,26 @@ Each of them is one named query. A command that may add in another way is refuse
 
 from __future__ import annotations
 
-import asyncio
 import copy
 import re
-import uuid
 from collections.abc import Sequence
 from types import SimpleNamespace
 from typing import Any
 
-from interrex import _interrex, fence
+from interrex import fence
 from interrex._errors import ConfigError
 from interrex._queue.gate import Gate, _refusing
+from interrex._queue.postgres_database import Database, filled, passing
 from interrex._types import Token
 
-_ADDING = {"add_job", "add_jobs_bulk", "add_flow", "add_job_scheduler", "update_job_scheduler"}
+_BULKS = {"add_jobs_bulk", "add_flow"}
+_ADDING = {"add_job", *_BULKS, "add_job_scheduler", "update_job_scheduler"}
 _MAY_ADD = re.compile(r"add_(?!log$)")
 _READS = re.compile(r"(get|has|is)_")
-# A result is smaller than its request, and a socket's buffer takes this much without a reader.
-_LARGE_BYTES = 64 * 1024
-_UNDEFINED = ("42883", "42P01")  # the SQLSTATEs of an undefined function and table
+_BUFFER_BYTES = 64 * 1024  # what a socket's buffer takes without a reader
+_ROW_BYTES = 30  # what a row of the result needs beside a custom id, or with a generated one
+# A job of a bulk, up to its custom id.
+_JOB = re.compile(r'\{"queue":"[^"\\]*(?:\\.[^"\\]*)*","id":"?([^"\\]*(?:\\.[^"\\]*)*)')
 
 
 def is_postgres(queue: Any) -> bool:
@@ -37,78 +38,76 @@ def _unsupported(why: str) -> ConfigError:
     return ConfigError(text, "CONFIG")
 
 
+def _query_of(sql: str) -> str:
+    """Return BullMQ's command as a subquery."""
+    query = re.sub(r"(?m)^--.*\n", "", sql).strip().removesuffix(";")
+    if not query.startswith("SELECT") or ";" in query:
+        raise _unsupported("its command is not a single query")
+    return query
+
+
+def _has_large_result(command: str, params: Sequence[object]) -> bool:
+    """Whether the result, an id for each job, may exceed the buffer."""
+    jobs = str(params[-1]) if command in _BULKS else ""
+    if len(jobs) <= _BUFFER_BYTES:  # a result is smaller than its request
+        return False
+    if '"dedupId":"' in jobs:  # such a job can get another's id, of any length
+        return True
+    ids = _JOB.findall(jobs)
+    return not ids or _ROW_BYTES * len(ids) + sum(map(len, ids)) > _BUFFER_BYTES
+
+
 class PostgresFence:
     is_redis = False
 
-    def __init__(self, backend: Any) -> None:
+    def __init__(self, backend: Any, *, may_create: bool) -> None:
         if not (hasattr(backend, "_run") and hasattr(backend.connection, "run")):
             text = "the queue can't be fenced: its PostgreSQL backend is not that of bullmq 3"
             raise ConfigError(text, "CONFIG")
         self.prefix: str = backend.schema
         self._backend = backend
-        self._schema: str | None = None  # what qualifies the function's name, once it was found
+        self._database = Database(backend, may_create=may_create)
 
     def install(self, gate: Gate) -> None:
         async def add(sql: str, params: Sequence[object]) -> Any:
-            query = re.sub(r"(?m)^--.*\n", "", sql).strip().removesuffix(";")
-            if not query.startswith("SELECT") or ";" in query:
-                raise _unsupported("its command is not a single query")
-            return await self._send("queue_add", *gate.proof(self.prefix), query, params)
+            return await self._send("queue_add", _query_of(sql), params, *gate.proof(self.prefix))
 
-        plain, fenced = copy.copy(self._backend), copy.copy(self._backend)
+        async def add_large(sql: str, params: Sequence[object]) -> Any:
+            return await self._send_large(_query_of(sql), params, *gate.proof(self.prefix))
+
+        plain, fenced, large = (copy.copy(self._backend) for _ in range(3))
         fenced.connection = SimpleNamespace(run=add)
+        large.connection = SimpleNamespace(run=add_large)
 
-        async def run(command: str, *args: Any, **options: Any) -> Any:
+        async def run(command: str, params: Sequence[object], *args: Any, **options: Any) -> Any:
             if command in _ADDING:
-                return await fenced._run(command, *args, **options)
+                backend = large if _has_large_result(command, params) else fenced
+                return await backend._run(command, params, *args, **options)
             if _MAY_ADD.match(command) or (gate.awaits_write() and not _READS.match(command)):
                 raise _unsupported(f"its command {command} is unknown")
-            return await plain._run(command, *args, **options)
+            return await plain._run(command, params, *args, **options)
 
         self._backend._run = run
 
     async def claim(self, resource: str, token: Token) -> None:
-        await self._send("queue_claim", resource, fence.print(token))
+        await self._send("queue_claim", "", (), resource, fence.print(token))
 
     async def _send(
-        self, text: str, resource: str, token: str, query: str = "", params: Sequence[object] = ()
+        self, text: str, query: str, params: Sequence[object], resource: str, token: str
     ) -> Any:
-        if self._schema is None:
-            self._schema = await self._locate()
-        sql = str(_interrex.fence(text)).format(
-            query=query,
-            schema=self._schema,
-            resource=f"${len(params) + 1}",
-            token=f"${len(params) + 2}",
-        )
-        is_large = any(isinstance(it, str) and len(it) > _LARGE_BYTES for it in params)
-        run = self._run_held if is_large else self._backend.connection.run
-        try:
-            return await _refusing(run(sql, [*params, resource, token]))
-        except Exception as error:
-            if getattr(error, "sqlstate", None) in _UNDEFINED and "interrex_fence" in str(error):
-                self._schema = None
-                raise self._not_installed() from error
-            raise
+        def sql(fences: Sequence[str]) -> str:
+            condition = passing(fences, f"${len(params) + 1}", f"${len(params) + 2}")
+            return filled(text, fence=condition, query=query)
 
-    async def _run_held(self, query: str, params: Sequence[object]) -> Any:
-        """Commit a query before its rows are sent."""
-        run, cursor = self._backend.connection.run, f"interrex_{uuid.uuid4().hex}"
-        await run(str(_interrex.fence("queue_hold")).format(cursor=cursor, query=query), params)
-        # A cancellation must not leave the cursor open on the queue's connection.
-        return await asyncio.shield(
-            run(str(_interrex.fence("queue_fetch")).format(cursor=cursor), [])
-        )
+        return await _refusing(self._database.query(sql, [*params, resource, token]))
 
-    async def _locate(self) -> str:
-        found = await self._backend.connection.run(_interrex.fence("queue_locate"), [])
-        if not found.rows:
-            raise self._not_installed()
-        return "public." if found.rows[0][0] else ""
+    async def _send_large(
+        self, query: str, params: Sequence[object], resource: str, token: str
+    ) -> Any:
+        def sql(fences: Sequence[str]) -> str:
+            condition = passing(fences, f"$1[{len(params) + 1}]", f"$1[{len(params) + 2}]")
+            bound = re.sub(r"\$(\d+)", r"($1[\1])", query)  # a bulk's parameters are all texts
+            return filled("queue_add_large", fence=condition, query=bound)
 
-    def _not_installed(self) -> ConfigError:
-        return ConfigError(
-            f"the queue's database has no fence in the schema public or {self.prefix}, so no job "
-            'was added. Install it once: interrex fence postgres | psql "$DATABASE_URL"',
-            "CONFIG",
-        )
+        rows = await _refusing(self._database.call(sql, [*params, resource, token]))
+        return SimpleNamespace(rows=[tuple(row.values()) for row in rows])

@@ -1,2 +1,0 @@
-FETCH ALL FROM {cursor};
-CLOSE {cursor}

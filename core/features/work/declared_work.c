@@ -20,6 +20,7 @@ typedef struct declaration {
     struct declaration *next;
     uint32_t digest;
     size_t count;
+    bool is_expected;   /* of any leader, and not only listed while this member leads */
     uint64_t done_term; /* the leadership in which it was withdrawn, which still lists it */
     char name[];
 } declaration;
@@ -89,6 +90,9 @@ static int add(irx_election *e, const char *name)
         *link = added;
     }
     (*link)->count++;
+    /* Code that only a leader runs may fence a queue, and the next leader will do so in its turn. */
+    const bool is_leaders_code = held_term(e) > 0 || atomic_load(&e->work) > 0;
+    (*link)->is_expected |= (*link)->digest != IRX__WORK_QUEUE || !is_leaders_code;
     return 0;
 }
 
@@ -277,7 +281,7 @@ static const declaration *first_lacking(const irx_election *e, const declared_wo
     }
     const irx__work_list list = irx__work_list_of(row, e->roster.table->metas);
     const declaration *at = work->first;
-    while (at && !irx__work_list_lacks(&list, at->digest)) {
+    while (at && !(at->is_expected && irx__work_list_lacks(&list, at->digest))) {
         at = at->next;
     }
     return at;

@@ -76,6 +76,18 @@ describe('a standby', { concurrency: true }, () => {
     await until(() => /supervised work, so nobody/.test(standby.jobConflict), 'it is reported');
   });
 
+  it('that fenced its queue as the leader expects none of its successor, and lists it when it leads again', async (t) => {
+    const { leader, standby } = await pair(t, (it) => it.fence(queueOf(t)), nothing);
+    await Promise.all([standby.whenLeader(), leader.resign()]);
+    await control(t);
+    assert.deepEqual([leader.jobConflict, warnings(leader)], [null, []]);
+
+    await Promise.all([leader.whenLeader(), standby.resign()]);
+    standby.fence(queueOf(t));
+    await control(t);
+    assert.deepEqual([standby.jobConflict, warnings(standby)], [null, []]);
+  });
+
   it('reads the note of failing work beside the queue of its leader', async (t) => {
     const fence = (it) => it.fence(queueOf(t));
     const { leader, standby } = await pair(t, fence, fence);

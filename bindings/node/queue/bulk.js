@@ -61,7 +61,6 @@ function withAdded(error, added, total) {
 
 class Bulks {
   #warn;
-  #hasWarned = false;
 
   /**
    * @param {unknown} chunk the option
@@ -105,10 +104,8 @@ class Bulks {
 
   /** @param {Entry[]} part */
   #weigh(part) {
-    if (this.#hasWarned) return;
     const jobs = part.reduce((sum, entry) => sum + jobsIn(entry), 0);
     if (jobs <= LARGE) return;
-    this.#hasWarned = true;
     const advice =
       part.length === 1
         ? 'A flow is never split, regardless of the chunk option: use smaller flows'

@@ -1,14 +1,14 @@
 'use strict';
-// Fenced queues of Bull 4. Its producing methods are called on a stand-in for the queue whose Redis client is fenced; what
-// processes jobs goes on with the queue itself, so that a worker's next repetition is not the leader's matter.
+// Fenced queues of Bull 4. A view has a fenced Redis client. What processes jobs goes on with the queue itself, so that a
+// worker's next repetition is not the leader's matter.
 
 const { versionAdvice } = require('../common/borrowed.js');
 const { configError } = require('../common/error.js');
-const { fence } = require('./client.js');
+const { fence: fenceClient } = require('./client.js');
 const { CLAIMING, Gate, onRedis } = require('./gate.js');
 const { overlay } = require('./overlay.js');
 
-/** @import { Methods } from './gate-types.js' */
+/** @import { Fenced, Methods } from './gate-types.js' */
 
 /** The queue's Redis client, fenced. ioredis keeps the text of each script that was defined on it. @param {any} queue @param {Gate} gate */
 function clientOf(queue, gate) {
@@ -19,12 +19,12 @@ function clientOf(queue, gate) {
       `the queue can't be fenced: it has no addJob script. Fencing needs Bull 4.12.6 or newer, on ioredis. ${versionAdvice('bull')}`,
     );
   const scripts = new Map([CLAIMING, ['addJob', { lua, numberOfKeys }]]);
-  const fenced = fence(client, scripts, (/** @type {string} */ key) => gate.stands(key));
+  const fenced = fenceClient(client, scripts, (/** @type {string} */ key) => gate.stands(key));
   // Bull lists a repeatable job by a plain command, before it adds the job of its next time. Who comes too late for the one
   // is refused here already; who does between the two leaves a line in the list, and no job.
   /** @param {string} key @param {unknown[]} args */
   const zadd = async (key, ...args) => {
-    await fenced[CLAIMING[0]](key);
+    if (key === queue.keys.repeat) await fenced[CLAIMING[0]](key);
     return fenced.zadd(key, ...args);
   };
   return Object.create(fenced, { zadd: { value: zadd } });
@@ -41,18 +41,20 @@ const METHODS = {
   ],
 };
 
-/** @param {any} queue @param {any} election @param {object} options */
-function viewOf(queue, election, options) {
+/** @param {any} queue @param {any} election @returns {Fenced} */
+function fence(queue, election) {
   /** @type {Gate} */
   const gate = new Gate(
     election,
-    options,
     onRedis(queue.keyPrefix, () => client),
   );
   const client = clientOf(queue, gate);
-  const view = overlay(queue);
-  gate.guard(view, queue, METHODS, { self: overlay(view, { client }) });
-  return view;
+  const base = overlay(queue, {
+    client,
+    process: (/** @type {unknown[]} */ ...args) => queue.process(...args),
+    getNextJob: () => queue.getNextJob(),
+  });
+  return { gate, base, methods: METHODS };
 }
 
 /** A mock, even an automatic one, lacks this data. @param {any} queue */
@@ -61,4 +63,4 @@ const recognizes = (queue) =>
   Array.isArray(queue.clients) &&
   'nextRepeatableJob' in queue;
 
-module.exports = { recognizes, viewOf };
+module.exports = { fence, recognizes };

@@ -1,18 +1,18 @@
 'use strict';
 // Fenced queues of BullMQ 5 and 6: how its classes reach Redis, and which of its scripts add. BullMQ defines its scripts on
 // the client that a RedisConnection gives out, and calls them by their names there; so that client is what is exchanged.
-// postgres.js does the like for PostgreSQL. Where a version does otherwise, viewOf() throws: nothing is ever added past the fence.
+// postgres.js does the like for PostgreSQL. Where a version does otherwise, fence() throws: nothing is ever added past the fence.
 
 const { versionAdvice } = require('../common/borrowed.js');
 const { configError } = require('../common/error.js');
-const { fence } = require('./client.js');
+const { fence: fenceClient } = require('./client.js');
 const { CLAIMING, Gate, onRedis } = require('./gate.js');
 const { overlay } = require('./overlay.js');
 const { PostgresFence, isPostgres } = require('./postgres.js');
 const { MAY_CREATE } = require('./postgres-database.js');
 const { keptRepeatable, keptScheduler } = require('./schedule.js');
 
-/** @import { Methods, Sign } from './gate-types.js' */
+/** @import { Fenced, Methods, Sign } from './gate-types.js' */
 
 const MAJORS = [5, 6];
 // Those that any version has to have.
@@ -60,15 +60,22 @@ function exchange(part, gate) {
     throw unknown('it has no BullMQ connection to Redis', connection);
   const scripts = scriptsOf(connection);
   const stands = (/** @type {string} */ key) => gate.stands(key);
-  const client = connection.client.then((/** @type {any} */ it) => fence(it, scripts, stands));
+  const client = connection.client.then((/** @type {any} */ it) =>
+    fenceClient(it, scripts, stands),
+  );
   client.catch(() => {}); // told by the queue, and to whoever adds
   Object.defineProperty(connection, 'client', { get: () => client, configurable: true });
-  // The scripts of BullMQ 5 keep the client that was there when they were made.
-  if (!part.scripts) return;
+  remakeScripts(part);
+}
+
+/** The scripts of BullMQ 5 keep the client that was there when they were made. @param {any} part */
+function remakeScripts(part) {
+  if (!part.scripts) return part;
   const makeScripts = part.createScripts ?? part.setScripts;
   if (typeof makeScripts !== 'function')
-    throw unknown('its scripts cannot be redefined', connection);
+    throw unknown('its scripts cannot be redefined', part.connection);
   makeScripts.call(part);
+  return part;
 }
 
 /** @type {Methods} */
@@ -85,11 +92,11 @@ const QUEUE = {
 };
 
 /**
- * For a call that writes a schedule: how to find its job if it is unchanged. BullMQ 6 has no repeatable jobs.
+ * BullMQ 6 has no repeatable jobs.
  *
- * @type {(queue: any) => (method: string, args: any[]) => (() => Promise<unknown>) | undefined}
+ * @type {NonNullable<Fenced['scheduleOf']>}
  */
-const schedulesOf = (queue) => (method, args) => {
+const scheduleOf = (queue, method, args) => {
   if (method === 'upsertJobScheduler') return () => keptScheduler(queue, args);
   if (args[2]?.repeat && 'repeat' in queue) return () => keptRepeatable(queue, args);
   return undefined;
@@ -110,23 +117,38 @@ const FLOW_PRODUCER = {
   ],
 };
 
-/** @param {any} view @param {any} election @param {object} options */
-function gateOnRedis(view, election, options) {
-  const main = view.backend ?? view;
-  const store = onRedis(view.opts?.prefix ?? 'bull', () => main.connection.client);
-  const gate = new Gate(election, options, store);
+/** @param {any} base @param {any} election */
+function gateOnRedis(base, election) {
+  const main = base.backend ?? base;
+  const store = onRedis(base.opts?.prefix ?? 'bull', () => main.connection.client);
+  const gate = new Gate(election, store);
   exchange(main, gate);
   return gate;
 }
 
-/** @param {any} view @param {any} election @param {object} options */
-function gateOnPostgres({ backend }, election, options) {
+/** @param {any} base @param {any} election */
+function gateOnPostgres({ backend }, election) {
   const store = new PostgresFence(backend, () => gate, election[MAY_CREATE]);
   /** @type {Gate} */
-  const gate = new Gate(election, options, store);
+  const gate = new Gate(election, store);
   Object.defineProperties(backend, Object.getOwnPropertyDescriptors(store.methods()));
   return gate;
 }
+
+/** Each queue of a flow may have another register, and a successor may have raised any of them. @param {Gate} gate */
+const flowsBehind = (gate) => (/** @type {any} */ flows) => {
+  /** @type {Set<string>} */
+  const others = new Set();
+  const visit = (/** @type {any} */ nodes) => {
+    for (const node of Array.isArray(nodes) ? nodes : []) {
+      const prefix = node?.prefix || gate.prefix;
+      others.add(gate.resource(`${prefix}:${node?.queueName}`, prefix));
+      visit(node?.children);
+    }
+  };
+  visit(flows);
+  return { queueName: flows?.[0]?.queueName, others: [...others] };
+};
 
 /** A mock, even an automatic one, lacks this data. @param {any} queue */
 const recognizes = (queue) =>
@@ -135,31 +157,45 @@ const recognizes = (queue) =>
 
 /** An overlay of each part that fencing changes, and of each that keeps a client. @param {any} queue */
 function overlayOf(queue) {
-  /** @type {Record<string, unknown>} The view makes its own on first use, from its fenced client. */
-  const own = { _jobScheduler: undefined, _repeat: undefined };
   const { backend } = queue;
-  if (isPostgres(backend)) return overlay(queue, { ...own, backend: overlay(backend) });
+  if (isPostgres(backend)) return overlay(queue, { backend: overlay(backend) });
   const connection = overlay((backend ?? queue).connection);
   if (backend) {
     const inner = overlay(backend.queue);
     Object.defineProperty(inner, 'client', { get: () => connection.client });
-    return overlay(queue, { ...own, backend: overlay(backend, { connection, queue: inner }) });
+    return overlay(queue, { backend: overlay(backend, { connection, queue: inner }) });
   }
-  if (queue.queues instanceof Map) own.queues = new Map();
-  return overlay(queue, { ...own, connection, scripts: queue.scripts });
+  const queues = queue.queues instanceof Map && { queues: new Map() };
+  return overlay(queue, { ...queues, connection, scripts: queue.scripts });
 }
 
-/** @param {any} queue @param {any} election @param {object} options */
-function viewOf(queue, election, options) {
+/**
+ * Puts the queue's own schedulers on the fenced parts. New ones would listen to the shared connection for as long as it is open.
+ *
+ * @param {any} base @param {any} queue
+ */
+function shareSchedulers(base, queue) {
+  const { backend, connection } = base;
+  const fenced = (/** @type {any} */ it) =>
+    backend
+      ? overlay(it, { backend })
+      : remakeScripts(overlay(it, { connection, scripts: it.scripts }));
+  for (const name of ['jobScheduler', 'repeat'])
+    if (name in queue) Object.defineProperty(base, name, { get: () => queue[name].then(fenced) });
+}
+
+/** @param {any} queue @param {any} election @returns {Fenced} */
+function fence(queue, election) {
   const isQueue = typeof queue.upsertJobScheduler === 'function';
   if (!isQueue && typeof queue.getFlow !== 'function')
     throw unknown(
       'it is not a Queue or FlowProducer with job schedulers, as those of BullMQ 5.34 or newer are',
     );
-  const view = overlayOf(queue);
-  const gate = (isPostgres(queue.backend) ? gateOnPostgres : gateOnRedis)(view, election, options);
-  gate.guard(view, queue, isQueue ? QUEUE : FLOW_PRODUCER, { schedules: schedulesOf(view) });
-  return view;
+  const base = overlayOf(queue);
+  const gate = (isPostgres(queue.backend) ? gateOnPostgres : gateOnRedis)(base, election);
+  if (!isQueue) return { gate, base, methods: FLOW_PRODUCER, flowsOf: flowsBehind(gate) };
+  shareSchedulers(base, queue);
+  return { gate, base, methods: QUEUE, scheduleOf };
 }
 
-module.exports = { recognizes, scriptsOf, viewOf };
+module.exports = { fence, recognizes, scriptsOf };

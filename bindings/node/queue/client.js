@@ -3,6 +3,7 @@
 // and the leader's token beside its own keys and arguments. Everything else goes through as it is. It knows no queue:
 // which scripts add, `fence` is told.
 
+const { configError } = require('../common/error.js');
 const { bindSocketTimeout } = require('../common/socket-timeout.js');
 const fences = require('../fence/redis.js');
 const { refusal } = require('../fence/token.js');
@@ -11,36 +12,52 @@ const { execute } = require('./execute.js');
 const { sendAsOne } = require('./one-script.js');
 const { scriptOf, scriptsIn } = require('./scripts.js');
 
-/** What a fenced client sends in place of an adding script. */
-const SUFFIX = ':fenced';
+/** Each register repeats the fence's text in a script, and its check for each job. */
+const REGISTERS_MAX = 64;
+
+/** The registers that an add has to pass. @param {string} resource @param {string[]} others */
+function registersOf(resource, others) {
+  const resources = new Set([resource, ...others]);
+  if (resources.size > REGISTERS_MAX)
+    throw configError(
+      `these flows span ${resources.size} hash tags or prefixes, and one call can be fenced for ${REGISTERS_MAX}. Add them in several calls`,
+    );
+  return [...resources].map(fences.key);
+}
 
 /**
  * The client behind the fence. `scripts`: name -> { lua, numberOfKeys } of those that add. `stands(key)` gives the
- * resource and the token, as text, under which something is added whose first key that is; or it throws.
+ * resources and the token, as text, under which something is added whose first key that is; or it throws.
  */
 function fence(client, scripts, stands) {
   bindSocketTimeout(client);
-  const commands = new Map(); // joining a name for each add would cost more than its lookup
-  for (const [name, { lua, numberOfKeys }] of scripts) {
-    commands.set(name, name + SUFFIX);
-    client.defineCommand(name + SUFFIX, {
-      lua: fences.before(lua),
-      numberOfKeys: numberOfKeys + 1,
-    });
-  }
+  const commands = []; // by the number of registers, and by name
+  // All at once, because a transaction knows only the commands that were defined before it began.
+  const define = (count) => {
+    commands[count] = new Map();
+    for (const [name, { lua, numberOfKeys }] of scripts) {
+      const command = `${name}:fenced:${count}`;
+      const fenced = Array.from({ length: count }).reduce(fences.before, lua);
+      client.defineCommand(command, { lua: fenced, numberOfKeys: numberOfKeys + count });
+      commands[count].set(name, command);
+    }
+  };
+  define(1);
 
   let last = {};
   const addOf = (name, args, home = args[0]) => {
-    const { resource, token } = stands(home);
-    if (resource !== last.resource || token !== last.token)
-      last = { resource, token, register: fences.key(resource) };
+    const { resource, token, others } = stands(home);
+    if (resource !== last.resource || token !== last.token || others !== last.others) {
+      last = { resource, token, others, registers: registersOf(resource, others ?? []) };
+      if (!commands[last.registers.length]) define(last.registers.length);
+    }
     return { name, args, proof: last };
   };
-  // The command, and its words: the keys, the register, the arguments, the token.
-  const behind = ({ name, args, proof }) => {
-    const words = args.toSpliced(scripts.get(name).numberOfKeys, 0, proof.register);
-    words.push(proof.token);
-    return [commands.get(name), words];
+  // The command, and its words: the keys, the registers, the arguments, and the token for each register.
+  const behind = ({ name, args, proof: { registers, token } }) => {
+    const words = args.toSpliced(scripts.get(name).numberOfKeys, 0, ...registers);
+    for (let left = registers.length; left > 0; left--) words.push(token);
+    return [commands[registers.length].get(name), words];
   };
   const sendAlone = async (add) => {
     try {
@@ -79,7 +96,7 @@ function fence(client, scripts, stands) {
 }
 
 /**
- * A transaction that is refused as a whole: all that it adds stands under one register. While it has nothing but adds, it
+ * A transaction that is refused as a whole: all that it adds stands under the same registers. While it has nothing but adds, it
  * only collects them, so that they can go as one script.
  */
 function transaction(client, given, { scripts, addOf, behind, asOne }) {

@@ -1,7 +1,9 @@
 'use strict';
-// Declares an open fenced queue as work of its election, so that a standby reports a leader that has none.
+// Declares an open fenced queue as work of its election, so that a standby reports a leader that has none. It keeps no
+// election alive.
 
 const { clearInterval, setInterval } = require('node:timers'); // not the fake timers of an application's test
+const { outsideWork } = require('../supervision/current.js');
 const { WORK } = require('../supervision/work.js');
 
 /** The core and Python know it by this name too. */
@@ -9,26 +11,34 @@ const NAME = 'fenced queue';
 /** A queue on a shared connection emits nothing when it closes. A standby waits 5 s before it reports. */
 const POLL_MS = 1000;
 
-/** @type {Map<() => void, () => boolean>} By what withdraws a declaration: whether its queue is closed. */
-const declared = new Map();
+/** @type {WeakMap<object, Map<() => void, () => boolean>>} By election, and by what withdraws a declaration: whether its queue is closed. */
+const declared = new WeakMap();
+/** @type {Set<WeakRef<object>>} */
+const elections = new Set();
 /** @type {NodeJS.Timeout | undefined} */
 let timer;
 
 function withdrawClosed() {
-  for (const [withdraw, isClosed] of declared) {
-    if (!isClosed()) continue;
-    declared.delete(withdraw);
-    withdraw();
+  for (const weak of elections) {
+    const election = weak.deref();
+    const queues = election && declared.get(election);
+    for (const [withdraw, isClosed] of queues ?? [])
+      if (isClosed() && queues?.delete(withdraw)) withdraw();
+    if (!queues?.size) elections.delete(weak);
   }
-  if (declared.size === 0) clearInterval(timer);
+  if (elections.size === 0) clearInterval(timer);
 }
 
 /** @param {any} election @param {() => boolean} isClosed */
 function declareWhileOpen(election, isClosed) {
   const withdraw = election[WORK]?.declare(NAME);
   if (!withdraw) return;
-  if (declared.size === 0) timer = setInterval(withdrawClosed, POLL_MS).unref();
-  declared.set(withdraw, isClosed);
+  // The timer would otherwise keep the caller's async context, and with it a leadership.
+  if (elections.size === 0)
+    outsideWork(() => (timer = setInterval(withdrawClosed, POLL_MS).unref()));
+  const queues = declared.get(election) ?? new Map();
+  if (queues.size === 0) elections.add(new WeakRef(election));
+  declared.set(election, queues.set(withdraw, isClosed));
 }
 
 module.exports = { NAME, declareWhileOpen };

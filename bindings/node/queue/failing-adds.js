@@ -124,7 +124,13 @@ class FailingAdds {
   /** @param {number} ms */
   #findHangsAfter(ms) {
     this.#awaitsHang = true;
-    this.#clock.setTimeout(() => this.#findHangs(), ms).unref();
+    this.#clock.setTimeout(FailingAdds.#findHangsOf.bind(null, new WeakRef(this)), ms).unref();
+  }
+
+  /** The timer keeps no election alive. @param {WeakRef<FailingAdds>} weak */
+  static #findHangsOf(weak) {
+    const adds = weak.deref();
+    if (adds) adds.#findHangs();
   }
 
   #findHangs() {

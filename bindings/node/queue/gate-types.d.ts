@@ -1,3 +1,5 @@
+import type { Gate } from './gate.js';
+
 /** The options of a job, with its origin and the id of its slot. */
 export type Sign = (name: any, data: any, opts: any, isRepeated?: boolean) => object;
 
@@ -12,4 +14,20 @@ export interface Store {
   raise(key: string): Promise<unknown>;
   /** On Redis: the fenced client, or a promise of it. */
   readonly client?: () => any;
+}
+
+/** What a library makes of a queue, once for each election. */
+export interface Fenced {
+  readonly gate: Gate;
+  /** An overlay of the queue. Its own properties are the fenced parts, which every view gets. */
+  readonly base: object;
+  readonly methods: Methods;
+  /** For a flow producer: the queue of the first root, and the resources of all queues that the flows add to. */
+  readonly flowsOf?: ((flows: any) => { queueName: string; others: string[] }) | undefined;
+  /** For a call that writes a schedule: a function that finds its job if it is unchanged. */
+  readonly scheduleOf?: (
+    view: any,
+    method: string,
+    args: any[],
+  ) => (() => Promise<unknown>) | undefined;
 }

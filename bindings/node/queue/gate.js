@@ -1,6 +1,7 @@
 'use strict';
 // Who may add to a queue: the leader of an election, under the token it had when the call began. What is decided here
-// holds for every kind of queue; how a queue reaches its store, its own file knows.
+// holds for every kind of queue; how a queue reaches its store, its own file knows. All views that an election has of a
+// queue share one gate.
 
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { argumentError } = require('../common/arguments.js');
@@ -17,29 +18,25 @@ const fences = require('../fence/redis.js');
 const { print } = require('../fence/token.js');
 const { sameToken } = require('../election/leadership.js');
 const { IS_UNUSED } = require('../election/life.js');
-const { asNumber } = require('../common/settings.js');
-const { refuseUnknown, shown } = require('../common/values.js');
+const { shown } = require('../common/values.js');
 const { Ahead } = require('./ahead.js');
-const { Bulks } = require('./bulk.js');
 const { withClusterAdvice } = require('./cluster.js');
 const { declareWhileOpen } = require('./declared.js');
 const { isServerFault } = require('./faults.js');
 const { healthOf } = require('./health.js');
-const { methodOf } = require('./overlay.js');
 const { GROUP, watchPrefix } = require('./prefixes.js');
 const { NAMESPACE, registerNames } = require('./register.js');
 
-/** @import { Methods, Store } from './gate-types.js' */
+/** @import { Store } from './gate-types.js' */
 
 const leaderships = new AsyncLocalStorage(); // the one that during() was given
-const calls = new AsyncLocalStorage(); // the adding call under way: { gate, token, sent, over }
+const calls = new AsyncLocalStorage(); // the adding call under way: { gate, token, others, sent, isKept }
 // Where a view has its gate. Nest hands out proxies of what it provides, so a view is not known by its identity.
 const GATE = Symbol('interrex:gate');
-const watched = new WeakMap(); // by queue: the elections that know of it, whatever the number of its views
 
 const TOO_EARLY =
-  'the election has not started. Add them once elected: in election.lead() or election.poll(), or in Nest in an ' +
-  '@OnElected, @WhileLeader or @LeaderPoll method instead of a startup hook';
+  'the election has not started. Add them once elected: in election.poll() or election.lead(), or in Nest in a ' +
+  '@LeaderPoll or @WhileLeader method instead of a startup hook';
 
 /** A script that does nothing, which is what stands behind the fence when a leader claims a queue. */
 const CLAIM = 'interrex:claim';
@@ -62,34 +59,23 @@ function noteProgress(writer) {
 
 const hasJobs = (added) => (Array.isArray(added) ? added.length > 0 : added != null);
 
-/** A flow producer has no name, so its flows count for the queue of the first root. */
-const nameOf = (queue, given) => queue.name ?? (given?.[0] ?? given)?.queueName ?? 'flows';
-
 class Gate {
   #election;
   #store;
-  #slot;
   #ahead;
-  #bulks;
   #health;
   #queue;
+  #hasWarned = false;
   #writing = new Map(); // by the id or name of a schedule, the last call that writes it
 
-  /** @param {any} election @param {any} options @param {Store} store */
-  constructor(election, options, store) {
-    refuseUnknown(options ?? {}, ['slot', 'chunk'], '');
-    const slot = options?.slot ?? undefined;
-    if (slot !== undefined && typeof slot !== 'function')
-      throw configError(`slot is ${shown(slot)}: it must be a function of name and data`);
+  /** @param {any} election @param {Store} store */
+  constructor(election, store) {
     this.#election = election;
     this.#store = store;
-    this.#slot = slot;
     this.#health = healthOf(election);
     this.#ahead = new Ahead(election, store.client ? 'that key' : 'its row in interrex_fences');
-    // A transaction stops no other client of PostgreSQL.
-    const warn = (warning) => store.client && tell(election, 'warning', warning);
-    this.#bulks = new Bulks(asNumber(options?.chunk), warn);
     this.name = election.toJSON().name;
+    this.prefix = store.prefix;
     this.resource = registerNames(store, this.name, election[NAMESPACE]);
     if (store.client) fences.key(this.resource()); // throws where there can be no register
   }
@@ -98,16 +84,10 @@ class Gate {
     return this.#election === election;
   }
 
-  get chunk() {
-    return this.#bulks.chunk;
-  }
-
-  /** Has this member warned if the leader has no fenced queue, or has them elsewhere. */
-  #watch(queue) {
+  /** Has this member warned if adds to the queue keep failing, or if the leader has no fenced queue or has them elsewhere. */
+  watch(queue) {
+    this.#queue = queue;
     const election = this.#election;
-    const elections = watched.get(queue) ?? new WeakSet();
-    if (elections.has(election)) return;
-    watched.set(queue, elections.add(election));
     const { prefix, client } = this.#store;
     const isClosed = () => Boolean(queue.closing);
     if (client) watchPrefix(election, { prefix, client, isClosed });
@@ -115,13 +95,19 @@ class Gate {
     if (!election[GROUP]) declareWhileOpen(election, isClosed);
   }
 
+  /** A transaction stops no other client of PostgreSQL. */
+  warnOfLargeBulk = (warning) => {
+    if (this.#store.client && !this.#hasWarned) tell(this.#election, 'warning', warning);
+    this.#hasWarned = true;
+  };
+
   /** The leadership that during() was given, or that of the caller's handler. */
-  #writer() {
+  writer() {
     return writerOf(this.#election[SOURCE], leaderships.getStore());
   }
 
   /** `leadership` is the one that the add has to belong to, if any. */
-  #token(leadership = this.#writer()) {
+  token(leadership = this.writer()) {
     const { token } = this.#election;
     const isCurrent = () => sameToken(token, leadership.token) && !isRevoked(leadership);
     if (token !== null && (!leadership || isCurrent())) return token;
@@ -138,69 +124,74 @@ class Gate {
     );
   }
 
-  /** For the client: the resource and the token under which something is added whose first key that is. */
+  /** For the client: the token under which something is added whose first key that is, its resource, and any others. */
   stands(key) {
     const call = calls.getStore();
-    const isOurs = call?.gate === this && !call.over;
-    if (isOurs) call.sent = true;
-    return { resource: this.resource(key), token: print(isOurs ? call.token : this.#token()) };
+    const resource = this.resource(key);
+    if (call?.gate !== this) return { resource, token: print(this.token()) };
+    call.sent = true;
+    return { resource, token: print(call.token), others: call.others };
   }
 
   /** True within an adding call that has sent nothing past the fence yet. */
   get awaitsWrite() {
     const call = calls.getStore();
-    return call?.gate === this && !call.over && !call.sent;
+    return call?.gate === this && !call.sent;
   }
 
   /** For a mock: checks and counts the call as an add, and changes nothing about it. */
   async pass(add) {
-    const writer = this.#writer();
-    this.#token(writer);
+    const writer = this.writer();
+    this.token(writer);
     const added = await add();
     noteProgress(writer);
     return added;
   }
 
   /**
-   * Gives the view the queue's methods that add, fenced: `methods` has, by name, how their arguments are signed. `self` is
-   * what they are called on. `schedules(name, args)` gives, for a call that writes a schedule, a function that finds its job
-   * if it is unchanged.
+   * Runs an adding call under this token, and counts it as progress of its writer and for the queue's health.
    *
-   * @param {any} view @param {any} queue @param {Methods} methods @param {{ self?: any, schedules?: Function }} [how]
+   * @param {any} token @param {any} writer @param {() => Promise<any>} add
+   * @param {{ queueName: string, others?: string[] }} [flows] - the queue of the first root, and all their resources
    */
-  guard(view, queue, methods, { self = view, schedules } = {}) {
-    this.#queue = queue;
-    for (const [name, signed] of Object.entries(methods)) {
-      const add = methodOf(queue, name);
-      const value = async (...args) => {
-        const writer = this.#writer();
-        const send = async (token, given) => {
-          const added = await this.#run(token, (sign) => add.apply(self, signed(sign, given)));
-          noteProgress(writer);
-          return added;
-        };
-        if (name === 'addBulk') {
-          let token; // all chunks belong to the leadership of the first
-          return this.#bulks.add(args[0], (part) => {
-            token = this.#token(writer ?? (token && { token, term: token.term }));
-            return this.#observe(token, part, () => send(token, [part, ...args.slice(1)]));
-          });
-        }
-        const token = this.#token(writer);
-        const kept = schedules?.(name, args);
-        if (!kept) return this.#observe(token, args[0], () => send(token, args));
-        signed((...job) => this.#signed(null, ...job), args); // bad input is refused before anything is sent
-        const write = async () => {
-          // A deposed leader is refused even if it would change nothing, and cannot change what is read next.
-          await this.#run(token, () => this.#raise(view));
-          return (await kept()) ?? send(token, args);
-        };
-        return this.#inTurn(args[0], () => this.#observe(token, null, write));
-      };
-      Object.defineProperty(view, name, { value, writable: true, configurable: true });
+  async add(token, writer, add, flows) {
+    const name = this.#queue.name ?? flows?.queueName ?? 'flows';
+    const observed = this.#health.began(name, this.#queue, token);
+    const call = {
+      gate: this,
+      token,
+      others: flows?.others,
+      sent: false,
+      isKept: false,
+    };
+    try {
+      const added = await calls.run(call, add);
+      if (hasJobs(added) && !call.sent)
+        throw configError('this queue adds jobs in an unsupported way: a job was added unfenced');
+      this.#health.ended(observed, hasJobs(added));
+      if (added !== undefined && !call.isKept) noteProgress(writer);
+      return added;
+    } catch (error) {
+      void this.#ahead.look(error, token);
+      withClusterAdvice(error);
+      if (isServerFault(error)) this.#health.failed(observed, error);
+      else this.#health.ended(observed, false);
+      throw error;
+    } finally {
+      call.gate = null; // timers and sockets that the call has begun keep its context
     }
-    Object.defineProperty(view, GATE, { value: this });
-    this.#watch(queue);
+  }
+
+  /** Writes a schedule unless `kept` finds it unchanged. @param {() => Promise<any>} kept @param {() => Promise<any>} add */
+  schedule(token, writer, id, kept, add) {
+    const write = async () => {
+      // A deposed leader is refused even if it would change nothing, and cannot change what is read next.
+      await this.#raise();
+      const job = await kept();
+      Object.assign(calls.getStore(), job ? { isKept: true } : { sent: false });
+      return job ?? add();
+    };
+    return this.#inTurn(id, () => this.add(token, writer, write));
   }
 
   /** Of overlapping calls for one schedule the last one counts, as on a plain queue, although each reads first. */
@@ -214,67 +205,15 @@ class Gate {
     }
   }
 
-  /** Counts a call for the queue's health. It has succeeded if it returns jobs. */
-  async #observe(token, given, work) {
-    const add = this.#health.began(nameOf(this.#queue, given), this.#queue, token);
-    try {
-      const added = await work();
-      this.#health.ended(add, hasJobs(added));
-      return added;
-    } catch (error) {
-      if (isServerFault(error)) this.#health.failed(add, error);
-      else this.#health.ended(add, false);
-      throw error;
-    }
-  }
-
-  /** Runs an adding call under this token. */
-  async #run(token, add) {
-    const call = { gate: this, token, sent: false, over: false };
-    const origin = { election: this.name, term: token.term, incarnation: token.incarnation };
-    try {
-      const added = await calls.run(call, () => add((...job) => this.#signed(origin, ...job)));
-      if (hasJobs(added) && !call.sent)
-        throw configError('this queue adds jobs in an unsupported way: a job was added unfenced');
-      return added;
-    } catch (error) {
-      void this.#ahead.look(error, token);
-      throw withClusterAdvice(error);
-    } finally {
-      call.over = true;
-    }
-  }
-
-  /** The options of a job, with its origin, and with the id of its slot where it has one. */
-  #signed(origin, name, data, opts, isRepeated = opts?.repeat !== undefined) {
-    if (['function', 'symbol', 'bigint'].includes(typeof data))
-      throw argumentError(
-        `the data of the job ${shown(name)} is ${shown(data)}: it cannot be serialized as JSON`,
-      );
-    const signed = { ...opts, interrex: origin };
-    const slot = isRepeated || signed.jobId !== undefined ? undefined : this.#slot?.(name, data);
-    if (slot == null) return signed;
-    // Whatever else there is reads alike for different things, whose jobs would be taken for one.
-    if (slot === '' || (typeof slot !== 'string' && !Number.isFinite(slot)))
-      throw argumentError(
-        `the slot of the job ${shown(name)} is ${shown(slot)}: it must be a number or a non-empty string`,
-      );
-    signed.jobId = [this.name, slot].map(encodeURIComponent).join('-');
-    return signed;
-  }
-
   /** Raises the register to this leadership's token. */
-  async claim(queue) {
-    const raise = async () => {
-      await this.#store.client?.();
-      await this.#run(this.#token(), () => this.#raise(queue));
-    };
-    const { token } = this.#election;
-    await (token && this.#queue ? this.#observe(token, null, raise) : raise());
+  async claim() {
+    const token = this.token();
+    if (this.#queue) await this.add(token, undefined, () => this.#raise());
   }
 
-  async #raise(queue) {
-    await this.#store.raise((this.#store.client && queue.toKey?.('meta')) ?? this.#store.prefix);
+  async #raise() {
+    const { client, prefix } = this.#store;
+    await this.#store.raise((client && this.#queue.toKey?.('meta')) ?? prefix);
   }
 }
 
@@ -290,7 +229,7 @@ function known(queue) {
  * before it adds.
  */
 async function claim(queue) {
-  await known(queue).claim(queue);
+  await known(queue).claim();
 }
 
 /** What the queue's register is called by, for scripts of one's own behind the same fence. */

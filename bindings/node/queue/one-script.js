@@ -9,7 +9,7 @@ const { refusal } = require('../fence/token.js');
 const { LARGE } = require('./bulk.js');
 
 /** @import { Script } from './scripts.js' */
-/** @typedef {{ register: string, token: string }} Proof */
+/** @typedef {{ registers: string[], token: string }} Proof */
 /** @typedef {{ name: string, args: any[], proof: Proof }} Add A call of one of the library's scripts. */
 
 const texts = withTexts({}, { lua: 'queue_bulk' });
@@ -53,7 +53,7 @@ function commandOf(client, scripts, names, keyCount) {
  */
 function keysByScript(scripts, adds) {
   if (adds.length === 0 || adds.length > LARGE) return null;
-  const { register, token } = adds[0].proof;
+  const { registers, token } = adds[0].proof;
   /** @type {Map<string, unknown[]>} */
   const found = new Map();
   let bytes = 0;
@@ -62,7 +62,8 @@ function keysByScript(scripts, adds) {
     if (!keys) found.set(name, args.slice(0, scripts.get(name)?.numberOfKeys));
     else if (keys.some((key, index) => key !== args[index])) return null;
     for (const argument of args) bytes += argument?.length ?? 0;
-    if (proof.register !== register || proof.token !== token || bytes > BYTES_MAX) return null;
+    const isSame = proof.registers.length === 1 && proof.registers[0] === registers[0];
+    if (!isSame || proof.token !== token || bytes > BYTES_MAX) return null;
   }
   return found;
 }
@@ -79,7 +80,7 @@ function sendAsOne(client, scripts, adds) {
   const names = [...keys.keys()].sort(); // Redis keeps each text for good
   const words = names.flatMap((name) => keys.get(name));
   const keyCount = words.length;
-  words.push(adds[0].proof.register);
+  words.push(adds[0].proof.registers[0]);
   for (const { name, args } of adds) {
     const from = keys.get(name)?.length ?? 0;
     words.push(names.indexOf(name) + 1, args.length - from);

@@ -6,7 +6,7 @@
  * It reads descriptors and the prototype, because Nest may inject a proxy that binds each method to the original.
  *
  * @param {any} original
- * @param {Record<string, unknown>} [own]
+ * @param {object} [own]
  * @returns {any}
  */
 function overlay(original, own = {}) {
@@ -22,22 +22,4 @@ function overlay(original, own = {}) {
   return Object.create(shared, Object.getOwnPropertyDescriptors(own));
 }
 
-/**
- * A method, unbound. That of a class is looked up for each call, because tracing may patch the class later.
- *
- * @param {any} object
- * @param {string} name
- * @returns {(this: unknown, ...args: unknown[]) => any}
- */
-function methodOf(object, name) {
-  const prototype = Object.getPrototypeOf(object);
-  return (
-    Object.getOwnPropertyDescriptor(object, name)?.value ??
-    /** @this {unknown} @param {unknown[]} args */
-    function (...args) {
-      return prototype[name].apply(this, args);
-    }
-  );
-}
-
-module.exports = { methodOf, overlay };
+module.exports = { overlay };

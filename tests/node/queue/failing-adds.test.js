@@ -218,7 +218,7 @@ describe('on real servers', { concurrency: true }, () => {
     const view = election.fence(closed(t, new Queue('early', { connection: at(redis) })));
     const refused = (message) =>
       assert.rejects(view.add('job', {}), { code: 'NOT_LEADER', message });
-    await refused(/has not started\. Add them once elected.*@OnElected/);
+    await refused(/has not started\. Add them once elected.*@LeaderPoll/);
     await election.start();
     await refused(/it is not the leader$/);
     await election.stop();

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from typing import Any
 
-from interrex._common.background import LOGGER
 from interrex._errors import ConfigError, InterrexError
 
 Entries = Sequence[Mapping[str, Any]]
@@ -35,7 +34,7 @@ def _chunks(entries: Entries, limit: int) -> Iterator[Entries]:
 
 
 class Bulks:
-    def __init__(self, election: str, chunk: int | None, *, warns: bool) -> None:
+    def __init__(self, chunk: int | None, warn: Callable[[str], None]) -> None:
         if chunk is not None and (type(chunk) is not int or chunk < 1):
             error = ConfigError(
                 f"chunk is {chunk!r:.60}: it must be a whole number of jobs, 1 or more", "CONFIG"
@@ -43,8 +42,7 @@ class Bulks:
             error.option = "chunk"
             raise error
         self.chunk = chunk
-        self._election = election
-        self._warns = warns
+        self._warn = warn
 
     async def add(self, entries: Entries, send: Callable[[Entries], Awaitable[Any]]) -> Any:
         """Add the entries by `send`, which makes one transaction of what it is given."""
@@ -66,15 +64,14 @@ class Bulks:
         return added
 
     def _weigh(self, part: Entries) -> None:
-        if not self._warns or (jobs := _jobs_in(part)) <= LARGE:
+        if (jobs := _jobs_in(part)) <= LARGE:
             return
-        self._warns = False
-        LOGGER.warning(
-            "%s: addBulk sends %d jobs in one transaction, which blocks Redis and can cost the "
-            "leadership. %s",
-            self._election,
-            jobs,
+        advice = (
             "A flow is never split, regardless of the chunk option: use smaller flows"
             if len(part) == 1
-            else "To add them in parts, fence the queue with chunk=1000",
+            else "To add them in parts, fence the queue with chunk=1000"
+        )
+        self._warn(
+            f"addBulk sends {jobs} jobs in one transaction, which blocks Redis and can cost the "
+            f"leadership. {advice}"
         )

@@ -1,4 +1,4 @@
-"""Puts the adding methods of a BullMQ queue or flow producer behind a gate.
+"""Puts the backend of a BullMQ queue or flow producer behind a gate.
 
 This module knows how BullMQ reaches Redis. If a version does it differently, it raises: no job is
 ever added past the fence.
@@ -6,23 +6,23 @@ ever added past the fence.
 
 from __future__ import annotations
 
+import copy
 import functools
 import re
 import sys
-from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
+from collections.abc import Iterable, Sequence
+from typing import Any, NamedTuple
 
 from interrex import fence
 from interrex._errors import ConfigError
 from interrex._member.base import BaseElection
-from interrex._queue.gate import Add, Gate, Slot, _refusing
+from interrex._queue.adding import Adding
+from interrex._queue.gate import Add, Gate, _refusing
 from interrex._queue.one_script import Batch, in_one_script
 from interrex._queue.postgres import PostgresFence, is_postgres
-from interrex._queue.schedule import kept_scheduler
-from interrex._queue.watch import watch_of
 from interrex._types import Token
 
-GATE = "_interrex_gate"
+ADDING = "_interrex_adding"
 _REQUIRED = ("addStandardJob", "addDelayedJob", "addPrioritizedJob", "addParentJob")
 # Scripts of later versions whose names begin like this add too; a log is no job.
 _ADDS = re.compile(r"add(?!Log$)|updateJobScheduler")
@@ -34,19 +34,22 @@ def classes(*names: str) -> tuple[type, ...]:
     return tuple(getattr(library, name) for name in names) if library else ()
 
 
-def _proof(gate: Gate, key: str) -> tuple[str, str]:
-    resource, token = gate.proof(key)
-    return fence.redis.key(resource), token
+_key = functools.lru_cache(1000)(fence.redis.key)
+
+
+def _proof(gate: Gate, key: str) -> tuple[list[str], str]:
+    resources, token = gate.proof(key)
+    return list(map(_key, resources)), token
 
 
 class _RedisFence:
     is_redis = True
 
-    def __init__(self, queue: Any) -> None:
-        self._commands = commands_of(queue)
-        self._backend = queue.backend
-        self._client = queue.backend.connection.conn
-        self.prefix: str = queue.prefix
+    def __init__(self, backend: Any, prefix: str) -> None:
+        self._commands = backend.connection.commands
+        self._backend = backend
+        self._client = backend.connection.conn
+        self.prefix = prefix
 
     def install(self, gate: Gate) -> None:
         # Each producer has its own table of scripts, even on a shared client.
@@ -58,13 +61,20 @@ class _RedisFence:
 
     def _fenced(self, gate: Gate, lua: str) -> Add:
         """Return what BullMQ calls in place of one of its scripts that add."""
-        script = self._client.register_script(fence.redis.before(lua))
+
+        @functools.cache
+        def behind(registers: int) -> Any:
+            text = lua
+            for _ in range(registers):
+                text = fence.redis.before(text)
+            return self._client.register_script(text)
 
         async def run(keys: Sequence[str], args: Iterable[Any] = (), client: Any = None) -> Any:
             if isinstance(client, Batch):
                 return client.add(lua, keys, args)
-            register, token = _proof(gate, keys[0])
-            return await _refusing(script([*keys, register], [*args, token], client))
+            registers, token = _proof(gate, keys[0])
+            script, tokens = behind(len(registers)), [token] * len(registers)
+            return await _refusing(script([*keys, *registers], [*args, *tokens], client))
 
         run.script = lua  # type: ignore[attr-defined]  # as on the original, for feeds
         return run
@@ -73,23 +83,30 @@ class _RedisFence:
         await fence.redis.run(self._client, resource, token)
 
 
-def install(
-    view: Any, queue: Any, election: BaseElection, chunk: int | None, slot: Slot | None
-) -> None:
-    """Fence `view`, which is a copy of `queue`."""
-    store = (
-        PostgresFence(view.backend, may_create=election._may_create)
-        if is_postgres(view)
-        else _RedisFence(view)
-    )
-    gate = Gate(election, store, chunk, slot)
-    watch = watch_of(queue)
-    watch.views.add(view)
-    gate.before_add = watch.add(election)
-    gate.producer, gate.queue_name = watch, getattr(queue, "name", None)
+class Fenced(NamedTuple):
+    """What is made of a queue once for each election."""
+
+    gate: Gate
+    parts: dict[str, Any]  # the attributes in which a view differs from the queue
+
+
+def fenced(queue: Any, election: BaseElection) -> Fenced:
+    """Copy each part that fencing changes, and each that keeps such a part."""
+    store: PostgresFence | _RedisFence
+    if is_postgres(queue):
+        backend = copy.copy(queue.backend)
+        store, parts = PostgresFence(backend, may_create=election._may_create), {}
+    else:
+        commands, backend = dict(commands_of(queue)), copy.copy(queue.backend)
+        connection = backend.connection = copy.copy(backend.connection)
+        scripts = backend.scripts = copy.copy(backend.scripts)
+        connection.commands = scripts.commands = commands
+        scripts.redisConnection = connection
+        store = _RedisFence(backend, queue.prefix)
+        parts = {"scripts": scripts, "redisConnection": connection}
+    gate = Gate(election, store)
     store.install(gate)
-    (_guard_queue if isinstance(view, classes("Queue")) else _guard_flows)(view, gate)
-    setattr(view, GATE, gate)
+    return Fenced(gate, {**parts, "backend": backend, "_job_scheduler": None})
 
 
 def commands_of(queue: Any) -> dict[str, Any]:
@@ -110,71 +127,13 @@ def commands_of(queue: Any) -> dict[str, Any]:
     )
 
 
-def _guard_queue(queue: Any, gate: Gate) -> None:
-    plain_add, plain_bulk, plain_upsert = queue.add, queue.addBulk, queue.upsertJobScheduler
-
-    @functools.wraps(plain_add)
-    async def add(name: str, data: Any, opts: Mapping[str, Any] | None = None) -> Any:
-        token = gate.token()
-        signed = gate.signed(token, name, data, opts)
-        return await gate.observed(token, gate.run(token, plain_add, name, data, signed))
-
-    @functools.wraps(plain_bulk)
-    async def add_bulk(jobs: Any) -> Any:
-        return await gate.bulk(plain_bulk, jobs)
-
-    @functools.wraps(plain_upsert)
-    async def upsert(
-        job_scheduler_id: str,
-        repeat_opts: Mapping[str, Any] | None,
-        job_name: str | None = None,
-        job_data: Any = None,
-        opts: Mapping[str, Any] | None = None,
-        override: bool = True,
-        producer_id: str | None = None,
-    ) -> Any:
-        token = gate.token()
-        signed = gate.stamped(token, opts)
-        schedule = (job_scheduler_id, repeat_opts, job_name, job_data, signed)
-
-        async def write() -> Any:
-            if override:
-                # A deposed leader is refused even if it would change nothing, and cannot change
-                # what is read next.
-                await gate.claim(token, key_of(queue))
-                if (job := await kept_scheduler(queue, *schedule)) is not None:
-                    return job
-            return await gate.run(token, plain_upsert, *schedule, override, producer_id)
-
-        async with gate.turn(job_scheduler_id):
-            return await gate.observed(token, write())
-
-    queue.add, queue.addBulk, queue.upsertJobScheduler = add, add_bulk, upsert
-
-
-def _guard_flows(producer: Any, gate: Gate) -> None:
-    plain_add, plain_bulk = producer.add, producer.addBulk
-
-    @functools.wraps(plain_add)
-    async def add(flow: Mapping[str, Any], opts: Mapping[str, Any] | None = None) -> Any:
-        token = gate.token()
-        signed = gate.signed_entry(token, flow)
-        return await gate.observed(token, gate.run(token, plain_add, signed, opts or {}), flow)
-
-    @functools.wraps(plain_bulk)
-    async def add_bulk(flows: Any) -> Any:
-        return await gate.bulk(plain_bulk, flows)
-
-    producer.add, producer.addBulk = add, add_bulk
-
-
 def gate_of(queue: object) -> Gate:
-    gate = getattr(queue, GATE, None)
-    if not isinstance(gate, Gate):
+    adding = getattr(queue, ADDING, None)
+    if not isinstance(adding, Adding):
         raise ConfigError(
             "this queue is not fenced: use the view that election.fence(queue) returns", "CONFIG"
         )
-    return gate
+    return adding.gate
 
 
 def key_of(queue: Any) -> str:

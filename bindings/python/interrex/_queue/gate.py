@@ -1,7 +1,7 @@
 """Who may add to a BullMQ queue: the leader, under the token that it had when the call began.
 
-Origins and the ids of slots are stored data that Node reads and writes too. They must
-never differ from those of its fenced queues.
+All views that an election has of a queue share one gate. The queue keeps it, so it must not keep
+the election alive.
 """
 
 from __future__ import annotations
@@ -9,24 +9,24 @@ from __future__ import annotations
 import asyncio
 import re
 import weakref
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Any, Protocol
 
 from interrex import fence
+from interrex._common.background import LOGGER
 from interrex._errors import ConfigError, FencedError, NotLeaderError
 from interrex._member.author import Author
 from interrex._member.base import BaseElection
 from interrex._member.leadership import BaseLeadership
-from interrex._queue.bulk import Bulks
 from interrex._queue.failing_adds import Producer
 from interrex._queue.health import health_of
-from interrex._queue.register import encoded, register_names
+from interrex._queue.register import register_names
 from interrex._types import Token
 
 Add = Callable[..., Awaitable[Any]]
-Slot = Callable[[str, Any], object]
+Flows = Sequence[Mapping[str, Any]]
 
 
 class Store(Protocol):
@@ -44,7 +44,9 @@ class _Call:
 
     gate: Gate
     token: Token
-    resource: str | None = None  # one for all its jobs, so that a flow is refused as a whole
+    flows: Flows = ()
+    # The same for all its jobs, so that a flow is refused as a whole.
+    resources: Sequence[str] = ()
 
 
 LEADERSHIP: ContextVar[BaseLeadership[Any] | None] = ContextVar(
@@ -60,139 +62,118 @@ _CLUSTER_ADVICE = (
     "also needs its own connection settings, and with several shards a cluster client: the "
     "election's redis+cluster:// URL does not apply to it"
 )
+# Each register repeats the fence's text in a script, and its check for each job.
+_REGISTERS_MAX = 64
 _TOO_EARLY = (
-    "the election has not started. Add them once elected: in the function that you give to run() "
-    "or poll(), or after wait_leader()"
+    "the election has not started. Add them once elected: in the function that you give to poll() "
+    "or run(), or after wait_leader()"
 )
 
 
 class Gate:
-    def __init__(
-        self, election: BaseElection, store: Store, chunk: int | None, slot: Slot | None
-    ) -> None:
-        if slot is not None and not callable(slot):
-            text = f"slot is {slot!r:.60}: it must be a function of name and data"
-            raise ConfigError(text, "CONFIG")
-        self.election = election
-        # A transaction stops no other client of PostgreSQL.
-        self.bulks = Bulks(election.name, chunk, warns=store.is_redis)
-        self.slot = slot
+    def __init__(self, election: BaseElection, store: Store) -> None:
+        self.name = election.name
         self.resource = register_names(
             store.prefix, election.name, election._namespace, is_redis=store.is_redis
         )
         self.before_add: Callable[[], None] = lambda: None
         self.producer: Producer | None = None  # none for a mock
         self.queue_name: str | None = None  # none for a flow producer
+        self._election = weakref.ref(election)
         self._health = health_of(election._life)
         self._store = store
+        self._warns = store.is_redis  # a transaction stops no other client of PostgreSQL
         self._turns: weakref.WeakValueDictionary[str, asyncio.Lock] = weakref.WeakValueDictionary()
         if store.is_redis:
             fence.redis.key(self.resource(store.prefix))  # raises where there can be no register
 
+    @property
+    def election(self) -> BaseElection:
+        if (election := self._election()) is None:
+            raise NotLeaderError(f'the election "{self.name}" no longer exists', "NOT_LEADER")
+        return election
+
+    def warn_of_large_bulk(self, text: str) -> None:
+        if self._warns:
+            self._warns = False
+            LOGGER.warning("%s: %s", self.name, text)
+
     def token(self, expected: Token | None = None) -> Token:
         """Return this member's token, which has to be the expected one, or the author's."""
         self.before_add()
-        author = self._author()
-        token, expected, why = self.election.token, expected or author.token, author.abort
+        election = self.election
+        author = Author(election._life, LEADERSHIP.get())
+        token, expected, why = election.token, expected or author.token, author.abort
         if token is not None and expected in (None, token) and why is None:
             return token
         if expected and why is None:
             why = f"its leadership of term {expected.term} is over, or belongs to another election"
-        why = why or (_TOO_EARLY if self.election._life.is_unused() else "it is not the leader")
+        why = why or (_TOO_EARLY if election._life.is_unused() else "it is not the leader")
         raise NotLeaderError(
-            f'this member of the election "{self.election.name}" cannot add jobs: {why}',
+            f'this member of the election "{self.name}" cannot add jobs: {why}',
             "NOT_LEADER",
         )
-
-    def _author(self) -> Author:
-        return Author(self.election._life, LEADERSHIP.get())
 
     def turn(self, schedule: str) -> asyncio.Lock:
         """Return the lock that keeps overlapping calls for one schedule in their order."""
         return self._turns.setdefault(schedule, asyncio.Lock())
 
-    def stamped(self, token: Token, opts: Mapping[str, Any] | None) -> dict[str, Any]:
-        """Return the options of a job with its origin."""
-        origin = {
-            "election": self.election.name,
-            "term": token.term,
-            "incarnation": token.incarnation,
-        }
-        return {**(opts or {}), "interrex": origin}
-
-    def signed(
-        self, token: Token, name: Any, data: Any, opts: Mapping[str, Any] | None
-    ) -> dict[str, Any]:
-        """Return the options of a job with its origin, and with the id of its slot."""
-        signed = self.stamped(token, opts)
-        slot = self.slot(name, data) if self.slot and signed.get("jobId") is None else None
-        if slot is None:
-            return signed
-        # Other types print differently in Node, or alike for different things.
-        if slot == "" or isinstance(slot, bool) or not isinstance(slot, str | int):
-            raise TypeError(
-                f"the slot of the job {name!r} is {slot!r:.60}: it must be an int or a "
-                "non-empty str"
-            )
-        return {**signed, "jobId": f"{encoded(self.election.name)}-{encoded(str(slot))}"}
-
-    def signed_entry(self, token: Token, entry: Mapping[str, Any]) -> dict[str, Any]:
-        """Return a job of a bulk, or a flow with all its children, signed."""
-        opts = self.signed(token, entry.get("name"), entry.get("data"), entry.get("opts"))
-        signed = {**entry, "opts": opts}
-        if entry.get("children"):
-            signed["children"] = [self.signed_entry(token, child) for child in entry["children"]]
-        return signed
-
-    def proof(self, key: str) -> tuple[str, str]:
-        """Return the resource and the token under which something with this first key is added."""
+    def proof(self, key: str) -> tuple[Sequence[str], str]:
+        """Return the resources and the token under which a job with this first key is added."""
         call = _CALL.get()
         if call is None or call.gate is not self:  # past the methods of the queue
             call = _Call(self, self.token())
-        call.resource = call.resource or self.resource(key)
-        return call.resource, fence.print(call.token)
+        if not call.resources:
+            resources = list(dict.fromkeys([self.resource(key), *self._resources_of(call.flows)]))
+            if len(resources) > _REGISTERS_MAX:
+                raise ConfigError(
+                    f"these flows span {len(resources)} hash tags or prefixes, and one call can be "
+                    f"fenced for {_REGISTERS_MAX}. Add them in several calls",
+                    "CONFIG",
+                )
+            call.resources = resources
+        return call.resources, fence.print(call.token)
+
+    def _resources_of(self, flows: Flows) -> Iterator[str]:
+        """Each queue of a flow may have another register, which a successor may have raised."""
+        for node in flows if self._store.is_redis else ():
+            prefix = node.get("prefix", self._store.prefix)
+            yield self.resource(f"{prefix}:{node.get('queueName')}", prefix)
+            yield from self._resources_of(node.get("children") or ())
 
     def awaits_write(self) -> bool:
         """Whether this is within an adding call that has sent nothing past the fence yet."""
         call = _CALL.get()
-        return call is not None and call.gate is self and call.resource is None
+        return call is not None and call.gate is self and not call.resources
 
     def note_progress(self) -> None:
-        self._author().note_progress()
+        Author(self.election._life, LEADERSHIP.get()).note_progress()
 
-    def observed(self, token: Token, adding: Awaitable[Any], flow: Any = None) -> Awaitable[Any]:
+    def observed(self, token: Token, adding: Awaitable[Any], flows: Flows = ()) -> Awaitable[Any]:
         """Count a call for the queue's health. Flows count for the queue of their first root."""
         if self.producer is None:
             return adding
-        name = self.queue_name or str((flow or {}).get("queueName", "flows"))
+        name = self.queue_name or str(flows[0].get("queueName", "flows") if flows else "flows")
         return self._health.watch(name, self.producer, token, adding)
 
-    async def run(self, token: Token, add: Add, *args: Any) -> Any:
+    def add(self, token: Token, add: Add, args: Sequence[Any], flows: Flows = ()) -> Awaitable[Any]:
+        return self.observed(token, self.run(token, add, args, flows), flows)
+
+    async def run(self, token: Token, add: Add, args: Sequence[Any], flows: Flows = ()) -> Any:
         """Await an adding method of BullMQ under this token."""
-        call = _Call(self, token)
+        call = _Call(self, token, flows)
         before = _CALL.set(call)
         try:
             added = await _refusing(add(*args))
         finally:
             _CALL.reset(before)
-        if added and call.resource is None:
+        if added and not call.resources:
             raise ConfigError(
                 "this queue adds jobs in an unsupported way: a job was added unfenced", "CONFIG"
             )
         if added:
             self.note_progress()
         return added
-
-    async def bulk(self, add: Add, entries: Iterable[Mapping[str, Any]]) -> Any:
-        token: Token | None = None  # all chunks belong to the leadership of the first
-
-        async def send(part: Sequence[Mapping[str, Any]]) -> Any:
-            nonlocal token
-            token = self.token(token)
-            signed = [self.signed_entry(token, it) for it in part]
-            return await self.observed(token, self.run(token, add, signed), next(iter(part), None))
-
-        return await self.bulks.add(list(entries), send)
 
     async def claim(self, token: Token, key: str) -> None:
         await self._store.claim(self.resource(key), token)

@@ -23,7 +23,8 @@ class QueueFencing(BaseElection):
         Its ``add``, ``addBulk`` and ``upsertJobScheduler`` raise NotLeaderError on a standby, and
         FencedError if the queue's store refuses a former leader. A schedule that is unchanged is
         not written again. The queue itself stays as it is. The view uses its connection, and
-        closing either closes both.
+        closing either closes both. Its adds are coroutines as the queue's are, so a threaded
+        program runs them with one lasting `asyncio.Runner`.
 
         Parameters
         ----------

@@ -12,7 +12,7 @@ from typing import Any, Self
 from interrex import _interrex, fence
 from interrex._queue.bulk import LARGE
 
-Proof = Callable[[str], tuple[str, str]]  # from a key to the register and the token
+Proof = Callable[[str], tuple[list[str], str]]  # from a key to the registers and the token
 
 
 def adders_of(scripts: Iterable[tuple[int, str]]) -> str:
@@ -48,7 +48,7 @@ class Batch:
             lua = fence.redis.before(f"{adders}{_interrex.fence('queue_bulk')}")
             self._scripts[texts] = self._client.register_script(lua)
         keys = [key for it in texts for key in self._keys[it]]
-        register, token = self._proof(keys[0])
+        (register,), token = self._proof(keys[0])
         words: list[Any] = []
         for lua, args in self._adds:
             words += (texts.index(lua) + 1, len(args), *args)

@@ -6,6 +6,7 @@ Each of them is one named query. A command that may add in another way is refuse
 from __future__ import annotations
 
 import copy
+import functools
 import re
 from collections.abc import Sequence
 from types import SimpleNamespace
@@ -38,6 +39,7 @@ def _unsupported(why: str) -> ConfigError:
     return ConfigError(text, "CONFIG")
 
 
+@functools.lru_cache(16)
 def _query_of(sql: str) -> str:
     """Return BullMQ's command as a subquery."""
     query = re.sub(r"(?m)^--.*\n", "", sql).strip().removesuffix(";")
@@ -70,10 +72,12 @@ class PostgresFence:
 
     def install(self, gate: Gate) -> None:
         async def add(sql: str, params: Sequence[object]) -> Any:
-            return await self._send("queue_add", _query_of(sql), params, *gate.proof(self.prefix))
+            (resource,), token = gate.proof(self.prefix)
+            return await self._send("queue_add", _query_of(sql), params, resource, token)
 
         async def add_large(sql: str, params: Sequence[object]) -> Any:
-            return await self._send_large(_query_of(sql), params, *gate.proof(self.prefix))
+            (resource,), token = gate.proof(self.prefix)
+            return await self._send_large(_query_of(sql), params, resource, token)
 
         plain, fenced, large = (copy.copy(self._backend) for _ in range(3))
         fenced.connection = SimpleNamespace(run=add)

@@ -23,10 +23,11 @@ def encoded(text: str) -> str:
 
 def register_names(
     prefix: str, name: str, namespace: str | None, *, is_redis: bool
-) -> Callable[[str], str]:
+) -> Callable[..., str]:
     """Return a function that names the register for a key of the queue.
 
-    There is one for all queues of a prefix, or of a hash tag, as Redis Cluster needs it.
+    There is one for all queues of a prefix, or of a hash tag, as Redis Cluster needs it. A job of a
+    flow may have a prefix of its own, which is the second argument.
     """
     # Encoding leaves no brace, colon or slash. A colon between the two would read as part of a
     # longer prefix.
@@ -34,8 +35,8 @@ def register_names(
     election = "/".join(map(encoded, parts))
 
     @functools.lru_cache(_KEYS_MAX)
-    def name_for(key: str) -> str:
+    def name_for(key: str, home: str = prefix) -> str:
         tagged = is_redis and _HASH_TAG.match(key)
-        return f"{tagged[0] if tagged else prefix}:{election}"
+        return f"{tagged[0] if tagged else home}:{election}"
 
     return name_for

@@ -1,0 +1,116 @@
+"""The adding methods of one view.
+
+They sign each job, apply the view's options, and send through the gate that all views share.
+Origins and the ids of slots are stored data that Node reads and writes too. They must never differ
+from those of its fenced queues.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any
+
+from interrex._errors import ConfigError
+from interrex._queue.bulk import Bulks
+from interrex._queue.gate import Gate
+from interrex._queue.register import encoded
+from interrex._queue.schedule import kept_scheduler
+from interrex._types import Token
+
+Slot = Callable[[str, Any], object]
+Options = Mapping[str, Any]
+
+
+class Adding:
+    """The class's methods are looked up for each call, because tracing may patch it later."""
+
+    def __init__(self, view: Any, gate: Gate, chunk: int | None, slot: Slot | None) -> None:
+        if slot is not None and not callable(slot):
+            text = f"slot is {slot!r:.60}: it must be a function of name and data"
+            raise ConfigError(text, "CONFIG")
+        self.gate = gate
+        self.election = gate.election  # the gate does not keep it alive
+        self.bulks = Bulks(chunk, gate.warn_of_large_bulk)
+        self.slot = slot
+        self._view = view
+
+    async def add(self, name: str, data: Any, opts: Options | None = None) -> Any:
+        token = self.gate.token()
+        signed = self._signed(token, name, data, opts)
+        return await self.gate.add(token, type(self._view).add, (self._view, name, data, signed))
+
+    async def add_bulk(self, jobs: Iterable[Options]) -> Any:
+        return await self._bulk(jobs, are_flows=False)
+
+    async def add_flow(self, flow: Options, opts: Options | None = None) -> Any:
+        token = self.gate.token()
+        args = (self._view, self._signed_entry(token, flow), opts or {})
+        return await self.gate.add(token, type(self._view).add, args, [flow])
+
+    async def add_flows(self, flows: Iterable[Options]) -> Any:
+        return await self._bulk(flows, are_flows=True)
+
+    async def upsert(
+        self,
+        job_scheduler_id: str,
+        repeat_opts: Options | None,
+        job_name: str | None = None,
+        job_data: Any = None,
+        opts: Options | None = None,
+        override: bool = True,
+        producer_id: str | None = None,
+    ) -> Any:
+        gate, view, token = self.gate, self._view, self.gate.token()
+        schedule = (job_scheduler_id, repeat_opts, job_name, job_data, self._stamped(token, opts))
+
+        async def write() -> Any:
+            if override:
+                # A deposed leader is refused even if it would change nothing, and cannot change
+                # what is read next.
+                await gate.claim(token, view.toKey("meta"))
+                if (job := await kept_scheduler(view, *schedule)) is not None:
+                    return job
+            args = (view, *schedule, override, producer_id)
+            return await gate.run(token, type(view).upsertJobScheduler, args)
+
+        async with gate.turn(job_scheduler_id):
+            return await gate.observed(token, write())
+
+    async def _bulk(self, entries: Iterable[Options], *, are_flows: bool) -> Any:
+        token: Token | None = None  # all chunks belong to the leadership of the first
+
+        async def send(part: Sequence[Options]) -> Any:
+            nonlocal token
+            token = self.gate.token(token)
+            args = (self._view, [self._signed_entry(token, it) for it in part])
+            flows = part if are_flows else ()
+            return await self.gate.add(token, type(self._view).addBulk, args, flows)
+
+        return await self.bulks.add(list(entries), send)
+
+    def _stamped(self, token: Token, opts: Options | None) -> dict[str, Any]:
+        """Return the options of a job with its origin."""
+        origin = {"election": self.gate.name, "term": token.term, "incarnation": token.incarnation}
+        return {**(opts or {}), "interrex": origin}
+
+    def _signed(self, token: Token, name: Any, data: Any, opts: Options | None) -> dict[str, Any]:
+        """Return the options of a job with its origin, and with the id of its slot."""
+        signed = self._stamped(token, opts)
+        slot = self.slot(name, data) if self.slot and signed.get("jobId") is None else None
+        if slot is None:
+            return signed
+        # Other types print differently in Node, or alike for different things.
+        if slot == "" or isinstance(slot, bool) or not isinstance(slot, str | int):
+            raise TypeError(
+                f"the slot of the job {name!r} is {slot!r:.60}: it must be an int or a "
+                "non-empty str"
+            )
+        return {**signed, "jobId": f"{encoded(self.gate.name)}-{encoded(str(slot))}"}
+
+    def _signed_entry(self, token: Token, entry: Options) -> dict[str, Any]:
+        """Return a job of a bulk, or a flow with all its children, signed."""
+        opts = self._signed(token, entry.get("name"), entry.get("data"), entry.get("opts"))
+        signed = {**entry, "opts": opts}
+        if entry.get("children"):
+            signed["children"] = [self._signed_entry(token, child) for child in entry["children"]]
+        return signed

@@ -108,7 +108,7 @@ class StandIn {
 
   start() {
     this.#channel = new MessageChannel();
-    this.#channel.port1.on('message', () => this.onReady());
+    this.#channel.port1.on('message', () => (this.onReady(), this.#keepLoop()));
     this.#channel.port2.postMessage(null); // events may be waiting already
     this.#keepLoop();
     this.#id = newId();
@@ -148,7 +148,8 @@ class StandIn {
   }
 
   #keepLoop() {
-    this.#channel?.port1[this.#keepsAlive || this.#isStopping ? 'ref' : 'unref']();
+    const isNeeded = this.#keepsAlive || this.#isStopping || this.#events.length > 0;
+    this.#channel?.port1[isNeeded ? 'ref' : 'unref']();
   }
 
   #leave() {
@@ -450,7 +451,9 @@ class StandIn {
 
   /** @param {object} event */
   #tell(event) {
-    if (this.#events.push(event) === 1) this.#channel?.port2.postMessage(null);
+    if (this.#events.push(event) > 1) return;
+    this.#channel?.port2.postMessage(null);
+    this.#keepLoop();
   }
 
   /** @param {string} role */

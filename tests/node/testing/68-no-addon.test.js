@@ -208,3 +208,15 @@ it('a partition that is not assigned keeps its ticks', async (t) => {
     await group.stop();`;
   assert.deepEqual(await inProject(t, 'kept.mjs', program), ['tick 1', 'tick 2', 'tick 3']);
 });
+
+it('a call that is refused rejects, although nothing else keeps the process alive', async (t) => {
+  const program = `
+    import { TestElection } from 'interrex/testing';
+    const election = new TestElection();
+    await election.elect();
+    election.unref();
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    await election.runNow('missing').catch(({ code }) => console.log(JSON.stringify(code)));
+  `;
+  assert.match(String(await inProject(t, 'refused.mjs', program)), /NO_HANDLER/);
+});

@@ -53,6 +53,8 @@ class PostgresFence {
   #plain;
   #gate;
   #database;
+  /** @type {Map<string, { fences: string[], text: string }>} By BullMQ's command. */
+  #texts = new Map();
 
   /** @param {any} backend @param {() => Gate} gate @param {boolean} mayCreate */
   constructor(backend, gate, mayCreate) {
@@ -74,7 +76,7 @@ class PostgresFence {
   /** The methods that take the place of the backend's. */
   methods() {
     const plain = this.#plain;
-    const fenced = overlay(plain, { query: this.#add.bind(this) });
+    const fenced = overlay(plain, { query: this.#send.bind(this) });
     const large = overlay(plain, { query: this.#addLarge.bind(this) });
     /** @param {string} command @param {unknown[]} params */
     const run = async (command, params) => {
@@ -102,22 +104,24 @@ class PostgresFence {
   }
 
   raise() {
-    return this.#send(texts.claim, '', []);
+    return this.#send(texts.claim, []);
   }
 
-  /** @param {string} sql @param {unknown[]} params */
-  async #add(sql, params) {
-    return this.#send(texts.add, queryOf(sql), params);
-  }
-
-  /** @param {string} template @param {string} query @param {unknown[]} params */
-  async #send(template, query, params) {
+  /** @param {string} sql - BullMQ's, or the claim @param {unknown[]} params */
+  #send(sql, params) {
     const { resource, token } = this.#gate().stands();
-    const at = params.length;
-    return this.#database.query(
-      (fences) => fill(template, { query, fence: passing(fences, `$${at + 1}`, `$${at + 2}`) }),
-      [...params, resource, token],
-    );
+    const query = (/** @type {string[]} */ fences) => {
+      const known = this.#texts.get(sql);
+      if (known?.fences === fences) return known.text;
+      const fence = passing(fences, `$${params.length + 1}`, `$${params.length + 2}`);
+      const text =
+        sql === texts.claim
+          ? fill(sql, { fence })
+          : fill(texts.add, { query: queryOf(sql), fence });
+      this.#texts.set(sql, { fences, text });
+      return text;
+    };
+    return this.#database.query(query, [...params, resource, token]);
   }
 
   /** A bulk's parameters are all texts. @param {string} sql @param {unknown[]} params */

@@ -28,10 +28,9 @@ _REQUIRED = ("addStandardJob", "addDelayedJob", "addPrioritizedJob", "addParentJ
 _ADDS = re.compile(r"add(?!Log$)|updateJobScheduler")
 
 
-def classes(*names: str) -> tuple[type, ...]:
-    """Return BullMQ's classes without importing it. A program that has a queue has done that."""
-    library = sys.modules.get("bullmq")
-    return tuple(getattr(library, name) for name in names) if library else ()
+def library() -> Any:
+    """Return BullMQ without importing it, or None. A program that has a queue has done that."""
+    return sys.modules.get("bullmq")
 
 
 _key = functools.lru_cache(1000)(fence.redis.key)
@@ -138,5 +137,5 @@ def gate_of(queue: object) -> Gate:
 
 def key_of(queue: Any) -> str:
     """Return a key with the hash tag of the queue, if it has one."""
-    is_queue = isinstance(queue, classes("Queue"))
+    is_queue = isinstance(queue, library().Queue)
     return str(queue.toKey("meta") if is_queue else getattr(queue, "prefix", ""))  # or a mock

@@ -124,15 +124,19 @@ class Gate:
         if call is None or call.gate is not self:  # past the methods of the queue
             call = _Call(self, self.token())
         if not call.resources:
-            resources = list(dict.fromkeys([self.resource(key), *self._resources_of(call.flows)]))
-            if len(resources) > _REGISTERS_MAX:
-                raise ConfigError(
-                    f"these flows span {len(resources)} hash tags or prefixes, and one call can be "
-                    f"fenced for {_REGISTERS_MAX}. Add them in several calls",
-                    "CONFIG",
-                )
-            call.resources = resources
+            own = self.resource(key)
+            call.resources = self._spanned(own, call.flows) if call.flows else (own,)
         return call.resources, fence.print(call.token)
+
+    def _spanned(self, own: str, flows: Flows) -> Sequence[str]:
+        resources = list(dict.fromkeys([own, *self._resources_of(flows)]))
+        if len(resources) > _REGISTERS_MAX:
+            raise ConfigError(
+                f"these flows span {len(resources)} hash tags or prefixes, and one call can be "
+                f"fenced for {_REGISTERS_MAX}. Add them in several calls",
+                "CONFIG",
+            )
+        return resources
 
     def _resources_of(self, flows: Flows) -> Iterator[str]:
         """Each queue of a flow may have another register, which a successor may have raised."""

@@ -7,6 +7,7 @@ without the fence, and its arguments never become part of its text.
 from __future__ import annotations
 
 import asyncio
+import functools
 import json
 import re
 import weakref
@@ -50,6 +51,7 @@ class _Found(NamedTuple):
 _known: weakref.WeakKeyDictionary[Any, _Found] = weakref.WeakKeyDictionary()
 
 
+@functools.lru_cache(64)
 def filled(text: str, **parts: str) -> str:
     """Return the core's SQL of this name, with these parts."""
     sql = str(_interrex.fence(text))

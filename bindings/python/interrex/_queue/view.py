@@ -13,7 +13,7 @@ from typing import Any, NoReturn
 from interrex._errors import ConfigError
 from interrex._member.base import BaseElection
 from interrex._queue.adding import Adding, Slot
-from interrex._queue.fencing import ADDING, classes, gate_of
+from interrex._queue.fencing import ADDING, gate_of, library
 from interrex._queue.gate import Gate
 from interrex._queue.watch import watch_of
 from interrex._types import Token
@@ -73,13 +73,14 @@ def _view_of(queue: Any, election: BaseElection, chunk: int | None, slot: Slot |
             "in a subclass",
             "CONFIG",
         )
-    watch, (queue_class,) = watch_of(queue), classes("Queue")
+    watch, queue_class = watch_of(queue), library().Queue
     gate, parts = watch.fenced_by(election)
     view = object.__new__(type(queue))
     vars(view).update(own, **parts, close=queue.close)
-    for name, value in own.items():
-        if type(value) in _FUNCTIONS and not hasattr(queue_class, name):
-            setattr(view, name, functools.partial(_refuse, name))
+    if not _FUNCTIONS.isdisjoint(map(type, own.values())):
+        for name, value in own.items():
+            if type(value) in _FUNCTIONS and not hasattr(queue_class, name):
+                setattr(view, name, functools.partial(_refuse, name))
     adding = Adding(view, gate, chunk, slot)
     setattr(view, ADDING, adding)
     if isinstance(queue, queue_class):
@@ -113,7 +114,7 @@ def fenced_view(
         _check_same(known, election, chunk, slot)
         return queue
     # A mock with a spec passes isinstance().
-    if not issubclass(type(queue), classes("Queue", "FlowProducer")):
+    if not ((bullmq := library()) and issubclass(type(queue), (bullmq.Queue, bullmq.FlowProducer))):
         if is_for_tests and queue is not None:
             return _MockView(queue, Gate(election, _NoStore()), chunk, slot)
         raise ConfigError(

@@ -5,6 +5,7 @@ Also what a driver's error means, when it was a fence that refused.
 
 from __future__ import annotations
 
+import functools
 import re
 
 from interrex._errors import ConfigError, FencedError, NotLeaderError
@@ -20,6 +21,11 @@ def parse(text: str) -> Token | None:
     """Parse a printed token; return None if the string is not one."""
     found = _TEXT.fullmatch(text)
     return Token(int(found[1]), found[2]) if found and int(found[1]) <= _TERM_MAX else None
+
+
+@functools.lru_cache(16)  # a leader prints the same one for each write
+def _is_token(text: str) -> bool:
+    return parse(text) is not None
 
 
 def print(token: Token | None) -> str:
@@ -39,7 +45,7 @@ def print(token: Token | None) -> str:
             "there is no fencing token: this member is not the leader", "NOT_LEADER"
         )
     text = f"{token[0]}-{token[1]}" if isinstance(token, tuple) and len(token) == 2 else ""
-    if parse(text) is None:
+    if not _is_token(text):
         raise ConfigError(
             f"the token is {token!r:.60}: it must be the token of a leadership", "CONFIG"
         )

@@ -6,7 +6,7 @@
 /** @typedef {Add & { resolve(reply: unknown): void, reject(error: unknown): void }} Waiting */
 
 /** Redis works on one call while the next is being built. */
-const ADDS_MAX = 50;
+const ADDS_MAX = 20;
 /** A test's fake timers may replace queueMicrotask. */
 const NOW = Promise.resolve();
 
@@ -34,7 +34,8 @@ class Bursts {
       return this.#sendAlone(add);
     }
     return new Promise((resolve, reject) => {
-      if (waiting.push({ ...add, resolve, reject }) === ADDS_MAX) this.flush();
+      const { name, args, proof } = add; // a spread is much slower
+      if (waiting.push({ name, args, proof, resolve, reject }) === ADDS_MAX) this.flush();
     });
   }
 

@@ -168,8 +168,7 @@ void irx__report_left(irx__ticks *ticks, const irx__run *run)
 void irx__report_skipped(irx__ticks *ticks, const irx__run *run)
 {
     irx_error error;
-    const bool is_full =
-        run->options.overlap == IRX_OVERLAP_WAIT || run->options.overlap == IRX_OVERLAP_PREFER_WAIT;
+    const bool is_full = irx__ticks_queue_up(&run->options);
     if (run->call.job->skip_term != ticks->facts.token.term && !ticks->facts.asks_once) {
         run->call.job->skip_term = ticks->facts.token.term;
         describe(&error, IRX_ESKIPPED, run->call.job->name, run->due.tick,

@@ -86,7 +86,7 @@ irx__miss_verdict irx__misses_judge(const irx__ticks *ticks, const irx__job *job
         return missed;
     }
     if (!irx__tick_same_schedule(due, record)) {
-        if (job->plan.schedule && job->plan.schedule->options.overlap == IRX_OVERLAP_WAIT) {
+        if (job->plan.schedule && irx__ticks_queue_up(&job->plan.schedule->options)) {
             missed.gaps[0] = replaced_gap(record, ticks->facts.wall_ms);
         }
         return missed;

@@ -7,12 +7,6 @@
  * requested is. */
 enum { REFUSED_FOR_MS = 600000, REQUEST_AGAIN_MS = 100 };
 
-static bool queues(const irx__run *run)
-{
-    return run->options.overlap == IRX_OVERLAP_WAIT ||
-           run->options.overlap == IRX_OVERLAP_PREFER_WAIT;
-}
-
 static bool may_run(const irx__run *run)
 {
     return run->state == IRX__RUN_WAITING && irx__run_wants_tick(run);
@@ -58,7 +52,7 @@ void irx__overlap_admit(irx__ticks *ticks, irx__run *run)
         IRX__RULE(TICK_SKIP)) {
         skip_up_to(run);
     }
-    if (!queues(run) || IRX__LEFT_OUT(TICK_BACKLOG)) {
+    if (!irx__ticks_queue_up(&run->options) || IRX__LEFT_OUT(TICK_BACKLOG)) {
         return;
     }
     /* Timers that are late together fire in any order, so this call may not be the newest. */
@@ -177,14 +171,15 @@ bool irx__overlap_is_queued(const irx__run *run, const irx__tick_facts *facts)
     const bool is_blocked = (record->is_blocked || record->outcome == IRX_JOB_RUNNING) &&
                             irx__scheduled_by(record, facts->leader_term);
     const bool is_next_attempt = run->options.retry && run->due.tick == record->tick;
-    if ((queues(run) || irx__run_skips(run)) && !is_next_attempt && !facts->asks_once &&
-        irx__attempts_are_pending(run->call.job)) {
+    if ((irx__ticks_queue_up(&run->options) || irx__run_skips(run)) && !is_next_attempt &&
+        !facts->asks_once && irx__attempts_are_pending(run->call.job)) {
         return true;
     }
     /* A live holder of the lock would have made the leader skip this tick. */
     const bool outwaits = irx__run_skips(run) && record->is_blocked;
-    return (queues(run) || is_next_attempt || outwaits) && !facts->asks_once &&
-           facts->leader_term > 0 && (runs || is_blocked) && IRX__RULE(TICK_QUEUED);
+    return (irx__ticks_queue_up(&run->options) || is_next_attempt || outwaits) &&
+           !facts->asks_once && facts->leader_term > 0 && (runs || is_blocked) &&
+           IRX__RULE(TICK_QUEUED);
 }
 
 static void note_loss(irx__ticks *ticks, const irx__job *job)

@@ -7,8 +7,8 @@ enum { VALID_LEAST_MS = 4000, RENEWALS = 4 /* within the time for which a note i
 static bool is_queued(const irx__run *run)
 {
     return run->state == IRX__RUN_WAITING && run->grace.is_suspended &&
-           run->options.overlap == IRX_OVERLAP_WAIT && irx__run_wants_tick(run) &&
-           run->due.schedule && run->due.tick > irx__tick_last(&run->call.job->record);
+           irx__ticks_queue_up(&run->options) && irx__run_wants_tick(run) && run->due.schedule &&
+           run->due.tick > irx__tick_last(&run->call.job->record);
 }
 
 irx__queued_note irx__queued_judge(irx__ticks *ticks, irx__job *job)

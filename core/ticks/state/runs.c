@@ -50,6 +50,11 @@ bool irx__run_skips(const irx__run *run)
            run->options.overlap == IRX_OVERLAP_PREFER_SKIP;
 }
 
+bool irx__ticks_queue_up(const irx__job_options *options)
+{
+    return options->overlap == IRX_OVERLAP_WAIT || options->overlap == IRX_OVERLAP_PREFER_WAIT;
+}
+
 bool irx__is_exclusive(const irx__job_options *options)
 {
     return options->overlap != IRX_OVERLAP_ALLOW || options->retry;

@@ -74,6 +74,8 @@ bool irx__run_is_due(const irx__run *run);
 /* Likewise, or to catch up on it. */
 bool irx__run_wants_tick(const irx__run *run);
 bool irx__run_skips(const irx__run *run);
+/* Does a tick wait for as long as an earlier run takes? */
+bool irx__ticks_queue_up(const irx__job_options *options);
 /* Must the job's runs never overlap? */
 bool irx__is_exclusive(const irx__job_options *options);
 /* Is this the record that the run wrote for its tick? */

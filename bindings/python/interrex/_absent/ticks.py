@@ -38,7 +38,8 @@ class Tick(Protocol):
 
 def waits_behind_runs(asked: Tick) -> bool:
     """A job with ``retry`` never overlaps, whatever its ``overlap`` is."""
-    return asked.overlap == Overlap.WAIT or (asked.overlap == Overlap.ALLOW and asked.retry)
+    waits = asked.overlap in (Overlap.WAIT, Overlap.PREFER_WAIT)
+    return waits or (asked.overlap == Overlap.ALLOW and asked.retry)
 
 
 def _wall_ms() -> int:

@@ -6,7 +6,6 @@ import type { InterrexError } from './common/error-types.js';
 import type { LeadOptions, SupervisionOptions } from './supervision/lead-types.js';
 import type {
   EveryCronOptions,
-  EveryOptions,
   JobRecord,
   JobRun,
   PeriodicJob,
@@ -28,6 +27,8 @@ export {
   type CurrentWork,
   type EveryCronOptions,
   type EveryOptions,
+  type Repetition,
+  type ScheduleOptions,
   type Overlap,
   type PeriodicJob,
 } from './jobs/job-types.js';
@@ -230,7 +231,7 @@ export interface WhenLeaderOptions {
  *
  * @example
  * const election = new Election({ name: 'shop', url: 'redis://localhost' });
- * election.every('report', 60_000, ({ tick }) => sendReport(tick));
+ * election.every('report', 60_000, ({ tick }) => sendReport(tick), { retry: true });
  * await election.start();
  */
 export class Election<Meta = Json, Value = Json, Message = Json>
@@ -315,13 +316,13 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    *
    * `period` can also be a cron expression of five fields, or six with the seconds first. That needs the package `cron`.
    *
-   * @example election.every('nightly', '0 3 * * *', nightly, { timeZone: 'Europe/Vienna', catchUp: true });
+   * @example election.every('nightly', '0 3 * * *', nightly, { timeZone: 'Europe/Vienna', retry: true });
    */
   every(
     job: string,
     period: number | string,
     fn: (run: JobRun) => unknown,
-    options?: EveryOptions | EveryCronOptions,
+    options: EveryCronOptions,
   ): PeriodicJob;
   /**
    * Calls `fn` as soon as this member leads, and again `interval` milliseconds after each pass has ended. Every member makes
@@ -437,7 +438,7 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    *
    * @example
    * const reports = election.fence(queue);
-   * election.every('report', 60_000, ({ tick }) => reports.add('report', { tick }));
+   * election.every('report', 60_000, ({ tick }) => reports.add('report', { tick }), { retry: false });
    */
   fence<Queue extends { add(...args: any[]): unknown }>(
     queue: Queue,

@@ -165,8 +165,8 @@ export interface JobOption {
   readonly type: 'boolean' | 'number' | 'string';
   /** A time is rounded up for the core. */
   readonly unit?: 'milliseconds';
-  /** It also replaces null. Without one, the core's default applies. */
-  readonly default?: unknown;
+  /** Whether null leaves it unset. */
+  readonly isNullable?: boolean;
   /** Completes "it must be" in an error. */
   readonly rule: string;
   /** Is given a value of the right type. */
@@ -188,16 +188,18 @@ export function jobOptionNames(): string[];
 export function isAccepted(option: JobOption, value: unknown): boolean;
 /** Describes an option that was given without the one that it needs. */
 export function unmetNeed(given: object): string | undefined;
+/** Describes a scheduled job that does not say whether it may be repeated, or says both. */
+export function unclearRepetition(given: Partial<JobPolicy>): string | undefined;
 export function needsLedger(policy: JobPolicy): boolean;
 export function effectiveOverlap(policy: JobPolicy): api.Overlap;
 
 type WithoutAnyString<T> = T extends unknown ? (string extends T ? never : T) : never;
 type Converted<Options> = { readonly [Name in keyof Options]: WithoutAnyString<Options[Name]> };
 
-/** A job's options, converted from strings and checked. */
-export interface JobPolicy extends Converted<Omit<api.EveryOptions, 'overlap'>> {
-  /** `prefer-skip` accepts a backend without locks. */
-  readonly overlap: api.Overlap | 'prefer-skip';
+/** A job's options, converted from strings and checked. A planner adds the defaults. */
+export interface JobPolicy extends Converted<Omit<api.ScheduleOptions, 'overlap'>> {
+  /** The preferences accept a backend without locks. */
+  readonly overlap?: api.Overlap | 'prefer-skip' | 'prefer-wait' | undefined;
   /** A leader that keeps no ledger is taken to run the job. */
   readonly trustLeader?: boolean;
 }

@@ -17,6 +17,7 @@ const {
   isAccepted,
   jobOptionNames,
   needsLedger,
+  unclearRepetition,
   unmetNeed,
 } = require('./jobs/options.js');
 const { RUN_NOW } = require('./jobs/run-now.js');
@@ -140,6 +141,7 @@ module.exports = {
   setDetails,
   shown,
   statusPageWith,
+  unclearRepetition,
   unmetNeed,
   wallSearch,
   whenAbandoned,

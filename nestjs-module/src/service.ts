@@ -10,7 +10,6 @@ import type {
   CallHandler,
   Election,
   EveryCronOptions,
-  EveryOptions,
   FencedQueueOptions,
   JobRecord,
   JobRun,
@@ -165,7 +164,7 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
     job: string,
     period: number | string,
     fn: (run: JobRun) => unknown,
-    options?: EveryOptions | EveryCronOptions,
+    options: EveryCronOptions,
   ): PeriodicJob {
     return this.election.every(job, period, fn, options);
   }

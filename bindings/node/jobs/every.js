@@ -7,7 +7,7 @@ const { InterrexError, tell } = require('../common/error.js');
 const { failure } = require('../supervision/interruption.js');
 const { checkFunction } = require('../supervision/lead.js');
 const native = require('../native/native.js');
-const { jobOptionNames, readJobOptions } = require('./options.js');
+const { jobOptionNames, readJobOptions, unclearRepetition } = require('./options.js');
 const { parseCron } = require('./schedule/cron-expression.js');
 const { CronCalendar } = require('./schedule/cron-ticks.js');
 const { Period } = require('./schedule/period.js');
@@ -62,6 +62,8 @@ class Periods {
     const { calendar, ...policy } = this.#plan(job, schedule, options);
     const timer = new TickTimer(calendar);
     checkFunction(fn, 'every');
+    const problem = unclearRepetition(policy);
+    if (problem) throw argumentError(`job ${shown(job)}: ${problem}`, 'ERR_INVALID_ARG_VALUE');
     const { jobs } = (this.#table ??= new ScheduleTable(this.#election));
     if (jobs.has(job)) {
       const message = `every() already has a job named ${shown(job)}: stop it first, or use another name`;

@@ -60,17 +60,36 @@ export interface RunOnceOptions {
   signal?: AbortSignal | undefined;
 }
 
-export interface EveryOptions extends Omit<RunOnceOptions, 'next' | 'signal'> {
-  /** True: the latest missed tick is made up by the next leader, however late. */
+/** The options of a scheduled job. It also needs `retry` or `attempts`: see {@link Repetition}. */
+export interface ScheduleOptions extends Omit<RunOnceOptions, 'next' | 'signal'> {
+  /**
+   * Whether a run that a deploy or a crash has interrupted is repeated, until five runners have died. Choose true if the
+   * job's work is safe to do twice. With false, a tick starts at most once, and can stay unfinished.
+   */
+  retry?: boolean | string | undefined;
+  /** What becomes of a tick that is due during a run on any member. Default 'wait'. */
+  overlap?: Overlap | undefined;
+  /**
+   * Milliseconds after which an attempt's `signal` aborts, and it fails with the code `CANCELLED`. It may be `Infinity`. By
+   * default, a run that holds up ticks is a problem after an hour, and is aborted after a day.
+   */
+  timeLimit?: number | string | undefined;
+  /** Whether the next leader makes up the latest missed tick, however late. By default it does if the job may be repeated. */
   catchUp?: boolean | string | undefined;
   /** Delays all ticks by one offset below this many milliseconds, the same on every member. At most the period. */
   jitter?: number | string | undefined;
 }
 
-export interface EveryCronOptions extends EveryOptions {
+/** A scheduled job says whether it may be repeated, because neither answer is safe for every job. */
+export type Repetition<Text = string> =
+  { retry: boolean | Text } | { attempts: number | Text; retry?: true | Text | undefined };
+
+export type EveryOptions = ScheduleOptions & Repetition;
+
+export type EveryCronOptions = EveryOptions & {
   /** The IANA time zone of a cron expression, such as `Europe/Vienna`. Default UTC. */
   timeZone?: string | undefined;
-}
+};
 
 export interface RunNowOptions extends AskOptions {
   /** A past tick of the job, which the run gets in place of the present time. */

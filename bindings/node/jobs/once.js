@@ -170,7 +170,7 @@ class Jobs {
     checkTick('the tick', tick);
     checkFunction(fn, 'runOnce');
     const checked = readOptions(options);
-    const { retry, overlap } = checked;
+    const { retry, overlap = 'allow' } = checked;
     const request = Object.assign(checked, { job, tick }, Reflect.get(options, SCHEDULER));
     const { signal } = options;
     if (overlap !== 'allow') request.overlap = overlap; // else the scheduler's preference applies

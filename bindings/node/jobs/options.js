@@ -26,7 +26,7 @@ const JOB_OPTIONS = {
   overlap: {
     scope: 'run',
     type: 'string',
-    default: 'allow',
+    isNullable: true,
     manual: 'allow', // the scheduler's preference carries it: see manualOverlap
     rule: "'allow', 'skip' or 'wait'",
     accepts: (word) => ['allow', 'skip', 'wait'].includes(word),
@@ -37,13 +37,13 @@ const JOB_OPTIONS = {
     manual: false,
     rule: 'true or false; for a number of runs, use attempts',
   },
-  catchUp: { scope: 'schedule', type: 'boolean', default: false, rule: 'true or false' },
+  catchUp: { scope: 'schedule', type: 'boolean', isNullable: true, rule: 'true or false' },
   grace: { ...DURATION, manual: Infinity },
   jitter: {
     scope: 'schedule',
     type: 'number',
     unit: 'milliseconds',
-    default: 0,
+    isNullable: true,
     rule: 'a whole number of milliseconds, from 0 to 366 days',
     accepts: (ms) => Number.isInteger(ms) && ms >= 0 && ms <= Period.MAX_MS,
   },
@@ -79,15 +79,34 @@ function unmetNeed(given) {
   return undefined;
 }
 
+/** Describes a scheduled job that does not say whether it may be repeated, or says both. @param {Partial<JobPolicy>} given */
+function unclearRepetition({ retry, attempts }) {
+  if (attempts !== undefined)
+    return retry === false
+      ? 'attempts repeats a run, and retry: false forbids that: remove one'
+      : undefined;
+  if (retry !== undefined) return undefined;
+  return (
+    'it must say whether a run that a deploy or a crash has interrupted may be repeated. Add retry: true if its work is ' +
+    'safe to do twice, or retry: false if the rest of such a run is better left undone'
+  );
+}
+
+/** A scheduled job's policy, with the defaults that runOnce() does not have. @param {JobPolicy} policy @returns {JobPolicy} */
+function withScheduleDefaults(policy) {
+  // Catching up can repeat a tick after the store has lost writes, so only a job that may be repeated does it.
+  const { overlap = 'prefer-wait', catchUp = retries(policy) } = policy;
+  return Object.assign({}, policy, { overlap, catchUp, retry: retries(policy) });
+}
+
 /** Converts and checks the options of one scope. @param {object} given @param {JobOption['scope']} scope */
 function readJobOptions(given, scope) {
   /** @type {Partial<JobPolicy> & Record<string, unknown>} */
   const read = {};
   for (const name of jobOptionNames(scope)) {
     const option = JOB_OPTIONS[name];
-    let value = FROM_STRING[option.type](Reflect.get(given, name));
-    if ('default' in option) value ??= option.default;
-    if (value === undefined) continue;
+    const value = FROM_STRING[option.type](Reflect.get(given, name));
+    if (value === undefined || (value === null && option.isNullable)) continue;
     if (!isAccepted(option, value)) throw refusal(name, value, option.rule, option.type);
     const isTime = option.unit === 'milliseconds';
     read[name] = isTime ? Math.min(Math.ceil(value), Number.MAX_SAFE_INTEGER) : value;
@@ -143,14 +162,19 @@ function retries({ retry, attempts }) {
 function needsLedger(policy) {
   const { catchUp, timeLimit, overlap } = policy;
   return (
-    Boolean(catchUp || timeLimit) || retries(policy) || overlap === 'skip' || overlap === 'wait'
+    Boolean(catchUp) ||
+    Number(timeLimit) < Number.MAX_SAFE_INTEGER ||
+    retries(policy) ||
+    overlap === 'skip' ||
+    overlap === 'wait'
   );
 }
 
 /** A job with `retry` never overlaps, whatever its `overlap` is. @param {JobPolicy} policy @returns {Overlap} */
 function effectiveOverlap(policy) {
-  const { overlap } = policy;
+  const { overlap = 'prefer-wait' } = policy;
   if (overlap === 'prefer-skip') return 'skip';
+  if (overlap === 'prefer-wait') return 'wait';
   return overlap === 'allow' && retries(policy) ? 'wait' : overlap;
 }
 
@@ -165,5 +189,7 @@ module.exports = {
   readJobOptions,
   retries,
   runOptionsOf,
+  unclearRepetition,
   unmetNeed,
+  withScheduleDefaults,
 };

@@ -3,7 +3,7 @@
  * what the application does to a timer, logs, and runs the job where there is no ledger.
  */
 import { Logger } from '@nestjs/common';
-import type { Election, EveryOptions, JobRun, Overlap } from 'interrex';
+import type { Election, ScheduleOptions, JobRun, Overlap } from 'interrex';
 import type { Calendar, JobPolicy, ScheduledJob, Thrown, Ticks } from 'interrex/internal';
 import {
   effectiveOverlap,
@@ -29,7 +29,7 @@ interface CronState {
 }
 
 /** What `@LeaderCron` and `LeaderScheduler` both take. */
-export interface CommonOptions<Text> extends Omit<EveryOptions, 'catchUp' | 'overlap'> {
+export interface CommonOptions<Text> extends Omit<ScheduleOptions, 'catchUp' | 'overlap'> {
   /** The election's name; that of `forRoot` if absent. */
   election?: string;
   /** What becomes of a tick while the job is still running, on any instance. Default `allow`. */

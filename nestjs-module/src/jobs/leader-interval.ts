@@ -1,5 +1,5 @@
 /** `@LeaderInterval`: a job that is due once per period. Neither its code nor its types may need `@nestjs/schedule`. */
-import type { EveryOptions } from 'interrex';
+import type { ScheduleOptions } from 'interrex';
 import { jobOptionNames, Period } from 'interrex/internal';
 import { badArgument, jobOptionsOf } from './cron-options.js';
 import type { AsyncMethodDecorator } from '../common/decorators.js';
@@ -9,7 +9,7 @@ import { asNumber, refuseUnknown, shown } from '../common/settings.js';
 const OWN_OPTIONS = ['name', 'election', 'passRun', 'disabled', 'waitForCompletion'];
 
 /** What {@link LeaderInterval} takes. */
-export interface LeaderIntervalOptions extends EveryOptions {
+export interface LeaderIntervalOptions extends ScheduleOptions {
   /** The job's name in the ledger. Default `Class.method`; `catchUp` needs one. */
   name?: string;
   /** The election's name; that of `forRoot` if absent. */

@@ -9,7 +9,12 @@ const { outsideWork } = require('../../supervision/current.js');
 const { isInterruption } = require('../../supervision/interruption.js');
 const native = require('../../native/native.js');
 const { SCHEDULER, failedAt } = require('../once.js');
-const { manualOptionsOf, manualOverlap, retries, runOptionsOf } = require('../options.js');
+const {
+  manualOptionsOf,
+  manualOverlap,
+  runOptionsOf,
+  withScheduleDefaults,
+} = require('../options.js');
 
 /** @import { JobRun } from '../../index.js' */
 /** @import { Calendar, JobPolicy, ScheduledJob, Thrown, Ticks } from '../../internal.js' */
@@ -63,8 +68,7 @@ class TickPlanner {
     this.#table = table;
     this.#election = table.election;
     this.#job = job;
-    this.#policy = Object.assign({}, policy, {
-      retry: retries(policy),
+    this.#policy = Object.assign(withScheduleDefaults(policy), {
       grace: policy.grace || native.defaults.grace,
     });
   }
@@ -166,7 +170,7 @@ class TickPlanner {
     const { catchUp, overlap, trustLeader } = this.#policy;
     return Object.assign(runOptionsOf(this.#policy), {
       next,
-      overlap: overlap === 'prefer-skip' ? 'allow' : overlap,
+      overlap: overlap?.startsWith('prefer') ? 'allow' : overlap,
       [SCHEDULER]: { mode, schedule, trustLeader, overlap, catchUp, cancelled: this.#waiting },
     });
   }

@@ -18,7 +18,7 @@ from interrex._interrex import now
 from interrex._jobs.awaited_thread import outlasting_its_thread
 from interrex._jobs.methods import TaskJobs, ThreadJobs, check_function
 from interrex._jobs.once import Call, Once
-from interrex._jobs.options import job_options
+from interrex._jobs.options import schedule_options
 from interrex._jobs.period_agenda import Agenda, Turn
 from interrex._jobs.period_plan import Plan
 from interrex._jobs.reminder import remind
@@ -159,9 +159,9 @@ class ThreadPeriods(ThreadJobs):
         period: float | timedelta | str,
         fn: Callable[[JobRun[Leadership]], object],
         *,
-        overlap: Literal["allow", "skip", "wait"] = "allow",
-        retry: bool = False,
-        catch_up: bool = False,
+        retry: bool | None = None,
+        overlap: Literal["allow", "skip", "wait"] | None = None,
+        catch_up: bool | None = None,
         grace: float | timedelta = 60.0,
         jitter: float | timedelta = 0.0,
         attempts: int | None = None,
@@ -171,9 +171,8 @@ class ThreadPeriods(ThreadJobs):
     ) -> PeriodicJob:
         """Run a job on the leader once per period, while the election is started.
 
-        Every member makes the same call, which returns at once. ``overlap``, ``retry``, ``grace``,
-        ``attempts``, ``retry_delay`` and ``time_limit`` are as in `run_once`, but ``grace``
-        may also be a timedelta.
+        Every member makes the same call, which returns at once. ``grace``, ``attempts`` and
+        ``retry_delay`` are as in `run_once`, but ``grace`` may also be a timedelta.
 
         Parameters
         ----------
@@ -184,15 +183,24 @@ class ThreadPeriods(ThreadJobs):
             five fields, or six with the seconds first, which needs the extra ``[cron]``.
         fn : callable
             Takes a `JobRun`, in a thread of its own. Its exceptions are recorded and logged.
-        catch_up : bool, default False
-            Whether the next leader runs the latest missed tick, however late.
+        retry : bool
+            Whether a run that a deploy or a crash has interrupted is repeated. It is required
+            unless ``attempts`` is given. Choose True if the job's work is safe to do twice.
+        overlap : {"allow", "skip", "wait"}, default "wait"
+            What becomes of a tick that is due during a run on any member.
+        catch_up : bool, optional
+            Whether the next leader runs the latest missed tick, however late. By default it does if
+            the job may be repeated.
+        time_limit : float or timedelta, optional
+            Seconds after which an attempt is aborted; it may be ``math.inf``. By default, a run
+            that holds up ticks is a problem after an hour, and is aborted after a day.
         jitter : float or timedelta, default 0
             Delays all ticks by one offset below this many seconds, the same on every member.
         time_zone : str or ZoneInfo, default UTC
             The IANA time zone of a cron expression, such as "Europe/Vienna".
         """
         grace = _seconds(grace)
-        once = Once(job, **job_options(locals()))
+        once = Once(job, **schedule_options(locals()))
         check_unary(fn, "every", "the run")
         if inspect.iscoroutinefunction(fn):
             raise TypeError("every can't await a coroutine here: use interrex.aio")
@@ -240,9 +248,9 @@ class TaskPeriods(TaskJobs):
         period: float | timedelta | str,
         fn: Callable[[JobRun[lead_aio.Leadership]], Awaitable[object]],
         *,
-        overlap: Literal["allow", "skip", "wait"] = "allow",
-        retry: bool = False,
-        catch_up: bool = False,
+        retry: bool | None = None,
+        overlap: Literal["allow", "skip", "wait"] | None = None,
+        catch_up: bool | None = None,
         grace: float | timedelta = 60.0,
         jitter: float | timedelta = 0.0,
         attempts: int | None = None,
@@ -257,7 +265,7 @@ class TaskPeriods(TaskJobs):
         so is a cron expression. Each run is a task, and is cancelled when the leadership is lost.
         """
         grace = _seconds(grace)
-        once = Once(job, **job_options(locals()))
+        once = Once(job, **schedule_options(locals()))
         check_unary(fn, "every", "the run")
         if not self._life.is_ending():
             self._wait.bind()

@@ -86,3 +86,24 @@ def job_options(arguments: Mapping[str, Any]) -> dict[str, Any]:
         _ms("retry_delay", given["retry_delay"])  # a bad value is refused as such
         raise ValueError(DELAY_NEEDS_ATTEMPTS)
     return {**given, "overlap": Overlap.named(given["overlap"])}
+
+
+def schedule_options(arguments: Mapping[str, Any]) -> dict[str, Any]:
+    """Likewise for `every`, whose job must say whether it may be repeated, and never overlaps."""
+    job, retry, attempts, overlap = map(arguments.get, ("job", "retry", "attempts", "overlap"))
+    if retry is None and attempts is None:
+        raise TypeError(
+            f"job {job!r}: it must say whether a run that a deploy or a crash has interrupted may "
+            "be repeated. Add retry=True if its work is safe to do twice, or retry=False if the "
+            "rest of such a run is better left undone"
+        )
+    if retry is False and attempts is not None:
+        raise ValueError(
+            f"job {job!r}: attempts repeats a run, and retry=False forbids that: remove one"
+        )
+    retry = True if retry is None else retry
+    if overlap is not None:
+        return job_options({**arguments, "retry": retry})
+    # Unlike "wait", the preference accepts a backend without locks.
+    given = job_options({**arguments, "retry": retry, "overlap": "wait"})
+    return {**given, "overlap": Overlap.PREFER_WAIT}

@@ -76,6 +76,8 @@ class Plan:
         time_zone: object = None,
     ) -> None:
         check_name(once.job)
+        # Catching up can repeat a tick after the store has lost writes.
+        catch_up = once.retry if catch_up is None else catch_up
         if not isinstance(catch_up, bool):
             raise TypeError(f"catch_up is {catch_up!r}: it must be True or False")
         self.fn = fn

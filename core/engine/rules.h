@@ -295,6 +295,8 @@
     X(TICK_TRIES_DELAY, "after a growing delay, whoever leads by then")                            \
     X(TICK_TRIES_PENDING, "later ticks treat that delay as part of the run")                       \
     X(TICK_ABORT_LIMIT, "a run is aborted at its time limit")                                      \
+    X(TICK_HOLDUP_LIMIT, "a scheduled job's run has a time limit of a day by default")             \
+    X(TICK_HOLDUP_ONLY, "but only once it has held up a tick")                                     \
     X(TICK_ABORT_MARK, "or when its record is marked after its start")                             \
     X(TICK_ABORT_LAST, "such a mark also ends the attempts at its tick")                           \
     X(TICK_ABORT_FAILS, "an aborted run has failed, however it ends")                              \

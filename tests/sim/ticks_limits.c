@@ -274,6 +274,95 @@ static void an_abort_reaches_a_runner_that_no_longer_leads(void **state)
     assert_true(abort_of(r) == IRX_ABORT_ABANDONED && !f.lock_cookie && f.needs.claims_pages);
 }
 
+enum { HOUR_MS = 3600000, DAY_MS = 24 * HOUR_MS };
+
+static const request *ask_scheduled(irx_once_mode mode, irx_overlap overlap, int64_t period_ms)
+{
+    const int64_t tick = NOW + (f.facts.wall_ms - NOW) / period_ms * period_ms;
+    return submit((irx_once){.mode = mode,
+                             .tick = tick,
+                             .next = tick + period_ms,
+                             .schedule = "periodic",
+                             .grace_ms = HOUR_MS},
+                  overlap);
+}
+
+/* Declares a job, and starts its first run. */
+static const request *start_scheduled(irx_overlap overlap, int64_t period_ms)
+{
+    ask_scheduled(IRX_ONCE_SCHEDULE, overlap, period_ms);
+    pass_time(period_ms);
+    const request *r = ask_scheduled(IRX_ONCE_RUN, overlap, period_ms);
+    assert_true(has_started(r, 1));
+    return r;
+}
+
+static void
+a_run_that_holds_up_a_tick_is_reported_after_an_hour_and_aborted_after_a_day(void **state)
+{
+    const irx_overlap overlaps[] = {IRX_OVERLAP_PREFER_WAIT, IRX_OVERLAP_SKIP};
+    for (size_t i = 0; i < 2; i++) {
+        end_case(state);
+        begin_case(state);
+        const request *hung = start_scheduled(overlaps[i], HOUR_MS);
+        pass_time(HOUR_MS);
+        const request *later = ask_scheduled(IRX_ONCE_RUN, overlaps[i], HOUR_MS);
+        const int reports = f.reports;
+        pass_time(HOUR_MS - 1);
+        assert_int_equal(f.reports, reports);
+        pass_time(1);
+        assert_true(was_reported(reports + 1, "has held up later ticks for an hour"));
+        pass_time(DAY_MS - 2 * HOUR_MS - 1);
+        assert_true(abort_of(hung) == IRX_ABORT_NONE && f.reports == reports + 1);
+        f.facts.drain_limit_ms = DRAIN_MS;
+        pass_time(1);
+        assert_int_equal(abort_of(hung), IRX_ABORT_ASKED);
+        assert_true(was_reported(reports + 2, "aborted after a day, because it holds up"));
+        end_request(hung, IRX_JOB_DONE);
+        assert_true(i == 0 ? has_started(later, 1) : page_has("'outcome':'failed'"));
+    }
+}
+
+static void a_long_run_goes_on_until_it_holds_up_a_tick(void **state)
+{
+    (void)state;
+    const request *r = start_scheduled(IRX_OVERLAP_PREFER_WAIT, 7 * DAY_MS);
+    pass_time(7 * DAY_MS);
+    assert_true(abort_of(r) == IRX_ABORT_NONE && f.reports == 0);
+    ask_scheduled(IRX_ONCE_RUN, IRX_OVERLAP_PREFER_WAIT, 7 * DAY_MS);
+    assert_int_not_equal(abort_of(r), IRX_ABORT_NONE);
+}
+
+static void the_default_limit_spares_a_job_with_its_own_with_overlap_or_without_a_plan(void **state)
+{
+    for (int spared = 0; spared < 3; spared++) {
+        end_case(state);
+        begin_case(state);
+        f.limits.time_limit_ms = spared == 0 ? IRX_TICK_MAX : 0;
+        const irx_overlap overlap = spared == 1 ? IRX_OVERLAP_ALLOW : IRX_OVERLAP_WAIT;
+        const request *r = spared == 2 ? ask_scheduled(IRX_ONCE_RUN, overlap, HOUR_MS)
+                                       : start_scheduled(overlap, HOUR_MS);
+        pass_time(HOUR_MS);
+        ask_scheduled(IRX_ONCE_RUN, overlap, HOUR_MS);
+        pass_time(2 * DAY_MS);
+        assert_true(has_started(r, 1) && abort_of(r) == IRX_ABORT_NONE && f.reports == 0);
+    }
+}
+
+static void a_job_whose_runs_keep_outlasting_the_period_is_reported_once(void **state)
+{
+    (void)state;
+    const request *r = start_scheduled(IRX_OVERLAP_PREFER_WAIT, 1000);
+    for (int run = 1; run <= 20; run++) {
+        pass_time(run == 4 ? 1000 : 1010);
+        const request *next = ask_scheduled(IRX_ONCE_RUN, IRX_OVERLAP_PREFER_WAIT, 1000);
+        end_request(r, IRX_JOB_DONE);
+        assert_int_equal(f.reports, run >= 9);
+        r = next;
+    }
+    assert_true(was_reported(1, "falls ever further behind"));
+}
+
 int run_limit_cases(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -289,6 +378,10 @@ int run_limit_cases(void)
         CASE(a_tick_that_is_asked_for_twice_counts_once_toward_the_backlog),
         CASE(limits_cost_a_healthy_run_no_write_and_repeat_no_manual_run),
         CASE(a_run_that_reaches_its_time_limit_has_failed),
+        CASE(a_run_that_holds_up_a_tick_is_reported_after_an_hour_and_aborted_after_a_day),
+        CASE(a_long_run_goes_on_until_it_holds_up_a_tick),
+        CASE(the_default_limit_spares_a_job_with_its_own_with_overlap_or_without_a_plan),
+        CASE(a_job_whose_runs_keep_outlasting_the_period_is_reported_once),
         CASE(an_abandoned_run_loses_its_lock_and_its_term),
         CASE(a_job_goes_on_while_another_delays_the_next_term),
         CASE(an_abort_ends_the_attempts_and_spares_later_runs),

@@ -1,4 +1,4 @@
-/* Seeded worlds whose schedulers work as the bindings' do, with the recommended options. Every tick has to
+/* Seeded worlds whose schedulers work as the bindings' do, with the defaults of a job that has `retry`. Every tick has to
  * finish or use up its attempts. A report excuses nothing. */
 #include "ticks_groups.h"
 #include "ticks_world.h"

@@ -59,17 +59,15 @@ static void begin(irx__ticks *ticks, irx__run *run, const char *why)
 
 static void begin_if_due(irx__ticks *ticks, irx__run *run)
 {
-    const bool has_limit = run->options.time_limit_ms > 0 && IRX__RULE(TICK_ABORT_LIMIT);
+    const int64_t limit_ms = IRX__RULE(TICK_ABORT_LIMIT) ? irx__holdup_limit_ms(ticks, run) : 0;
     if (run->call.job->record.abort_mark > run->start.abort_mark && IRX__RULE(TICK_ABORT_MARK)) {
         begin(ticks, run, "on request");
-    } else if (has_limit &&
-               ticks->facts.now_ms >= run->start.began_ms + run->options.time_limit_ms) {
-        char why[64];
-        snprintf(why, sizeof why, "at its time limit of %" PRId64 " ms",
-                 run->options.time_limit_ms);
+    } else if (limit_ms > 0 && !irx__ticks_await(ticks, run->start.began_ms + limit_ms)) {
+        char why[64] = "after a day, because it holds up later ticks";
+        if (run->options.time_limit_ms > 0) {
+            snprintf(why, sizeof why, "at its time limit of %" PRId64 " ms", limit_ms);
+        }
         begin(ticks, run, why);
-    } else if (has_limit) {
-        irx__ticks_wake_by(ticks, run->start.began_ms + run->options.time_limit_ms);
     }
 }
 

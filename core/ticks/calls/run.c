@@ -110,6 +110,7 @@ static void end(irx__ticks *ticks, irx__run *run, irx_job_outcome outcome, int64
     irx__call *call = &run->call;
     run->end.duration_ms = run->state == IRX__RUN_RUNNING ? now_ms - run->start.began_ms : -1;
     run->end.outcome = outcome;
+    irx__holdup_note_end(ticks, run);
     run->end.is_finished = outcome != IRX_JOB_INTERRUPTED && IRX__RULE(TICK_END_STANDS);
     run->grace.is_suspended = false;
     run->state = IRX__RUN_ENDING;

@@ -169,7 +169,12 @@ void irx__report_skipped(irx__ticks *ticks, const irx__run *run)
 {
     irx_error error;
     const bool is_full = irx__ticks_queue_up(&run->options);
-    if (run->call.job->skip_term != ticks->facts.token.term && !ticks->facts.asks_once) {
+    /* A job that lags skips before each of its runs, and has been reported for that. */
+    const bool is_known =
+        run->call.job->slow_runs == IRX__LAGGING_RUNS && run->call.job->has_skipped;
+    if (run->call.job->skip_term != ticks->facts.token.term && !ticks->facts.asks_once &&
+        !is_known) {
+        run->call.job->has_skipped = true;
         run->call.job->skip_term = ticks->facts.token.term;
         describe(&error, IRX_ESKIPPED, run->call.job->name, run->due.tick,
                  run->overlap.is_superseded ? "was skipped, as are all waiting ticks but the newest"

@@ -145,6 +145,10 @@ typedef struct irx__run {
         bool is_asked;
         int64_t abandon_at_ms;
     } abort;
+    struct {
+        int64_t since_ms; /* when a later tick first waited or was skipped for it; 0: none has */
+        bool is_reported;
+    } holdup;
     irx__run_end end;
 
     char text[]; /* of `due.schedule` */

@@ -5,7 +5,7 @@
 #include "base/queue.h"
 #include "ticks/state/call.h"
 
-enum { IRX__TICK_BUCKETS = 4096 };
+enum { IRX__TICK_BUCKETS = 4096, IRX__LAGGING_RUNS = 5 };
 
 /* An aborted run, until the application ends it. That can be long after its call is freed. */
 typedef struct irx__abort {
@@ -61,7 +61,9 @@ struct irx__job {
     bool is_scheduled;        /* this member has asked for it */
     bool is_declared;         /* with a schedule, so it will ask again until it withdraws the job */
     uint64_t skip_term;       /* in which a skip was reported since its last start; 0: none */
-    uint64_t stranded_term;   /* of the leader that left a tick unanswered; 0: none */
+    int slow_runs; /* in a row that outlasted the period; it stays at IRX__LAGGING_RUNS, which was reported */
+    bool has_skipped;       /* any skip was reported */
+    uint64_t stranded_term; /* of the leader that left a tick unanswered; 0: none */
     int64_t stranded_until_ms;
     uint64_t overdue_term;    /* the leadership that found it overdue, with no tick to run */
     int64_t mark_at_ms;       /* when that leadership marks it */

@@ -29,7 +29,9 @@ async def measure(election: Any) -> None:
     when = CRON[jobs] if schedule == "cron" else period
     begun = time.process_time()
     for index in range(jobs):
-        election.every(f"tenant:{index}", when, note if is_async else ticks.append, jitter=period)
+        election.every(
+            f"tenant:{index}", when, note if is_async else ticks.append, jitter=period, retry=False
+        )
         await asyncio.sleep(0.001)  # so that the scheduler sees each one alone
     added = time.process_time() - begun
     while len(await election.jobs() if is_async else election.jobs()) < jobs:  # noqa: ASYNC110

@@ -80,7 +80,7 @@ const JOBS = {
         ? values.text('* * * * * *', '0 0 31 2 *')
         : values.number(20, 100, 1000);
       const schedule = random.some({ catchUp: values.boolean(), jitter: values.number(0, 10) });
-      const options = { ...values.runOptions(), ...schedule };
+      const options = { retry: random.chance(0.7), ...values.runOptions(), ...schedule };
       trial.keep('schedule', it.every(values.job(), period, work(trial), options));
     },
   ],

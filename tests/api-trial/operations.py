@@ -82,7 +82,9 @@ def _job_options(a):
 def _every(trial, election, a):
     period = a.text("* * * * * *", "0 0 31 2 *") if a.chance(0.2) else a.time(0.05, 0.1, 1)
     own = a.some(catch_up=lambda: True, jitter=lambda: a.time(0, 0.01))
-    job = election.every(a.job(), period, trial.work(), **_job_options(a), **own)
+    job = election.every(
+        a.job(), period, trial.work(), **{"retry": a.chance(0.7), **_job_options(a)}, **own
+    )
     trial.removers.append(job.stop)
 
 

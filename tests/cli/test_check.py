@@ -70,7 +70,7 @@ def test_the_pasted_remedy_runs_the_failed_tick(redis):
 
     with member(redis.url) as leader:
         eventually(leader.is_leader)
-        leader.every(JOB, 0.5, export)
+        leader.every(JOB, 0.5, export, retry=False)
         eventually(lambda: ("job-failed", JOB) in named(leader.problems()))
         path = f"{PROGRAM.parent}:{os.environ['PATH']}"
         shell = ["sh", "-c", leader.problems()[0].remedy]
@@ -159,7 +159,9 @@ KEYS = "ACL SETUSER default resetkeys"
 def test_all_name_a_ledger_that_cannot_be_used(redis, caplog, harm, repair, code, cause):
     runs = []
     with member(redis.url) as leader:
-        leader.every("poll", 0.2, runs.append, grace=3600)  # no timeout can name the cause
+        leader.every(
+            "poll", 0.2, runs.append, grace=3600, retry=False
+        )  # no timeout can name the cause
         eventually(lambda: runs)
         redis.call(*harm.split())
         eventually(lambda: cause in caplog.text)

@@ -25,7 +25,7 @@ STEADY = {"links": "off", "profile": "steady", "successor": "newest"}
 WORKER = f"""
 import sys, interrex
 election = interrex.Election("crashed", url=sys.argv[1], **{STEADY}, timeout=5)
-election.every("nightly", {YEAR}, lambda _: None)
+election.every("nightly", {YEAR}, lambda _: None, retry=False)
 election.start()
 input()
 """
@@ -42,7 +42,9 @@ class Site(contextlib.ExitStack):
         """Returns what stops the instance, which has its election as an attribute."""
         instance = self.enter_context(contextlib.ExitStack())
         instance.election = Election(self.name, url=self.url, **STEADY, **options)
-        instance.jobs = [instance.election.every(it, period, lambda _: None) for it in jobs]
+        instance.jobs = [
+            instance.election.every(it, period, lambda _: None, retry=False) for it in jobs
+        ]
         instance.enter_context(instance.election)
         instance.feeds = [
             instance.enter_context(Election(f"{self.name}.feed.{it}", url=self.url, **STEADY))

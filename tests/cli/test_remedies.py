@@ -26,7 +26,7 @@ options["profile"] = "fast"
 election, feed = (interrex.Election(name, **options) for name in ("x", "x.feed.orders"))
 election.start()
 feed.start()
-election.every("legacy", 0.2, lambda _: 1 / 0)
+election.every("legacy", 0.2, lambda _: 1 / 0, retry=False)
 input()
 feed.publish({"feed": 1, "isFailing": True, "isStopped": True})
 if input() == "with":
@@ -39,7 +39,7 @@ import sys, interrex
 options = dict(profile="fast", links="off", heartbeat=0.2, timeout=30)
 election = interrex.Election("x", url=sys.argv[1], **options)
 election.start()
-election.every("legacy", {YEAR}, lambda _: None)
+election.every("legacy", {YEAR}, lambda _: None, retry=False)
 if input() == "exception":
     raise MemoryError
 election.stop()
@@ -69,14 +69,14 @@ def release(url, *names):
     options = {"links": "off", "heartbeat": 0.2, "timeout": 30, "successor": "newest"}
     with Election("x", url=url, **options) as election:
         for name in names:
-            election.every(name, YEAR, lambda _: None)
+            election.every(name, YEAR, lambda _: None, retry=False)
         yield election
 
 
 def test_a_removed_job_is_listed_but_no_problem(redis):
     remaining = ["renamed"]
     with release(redis.url) as old:
-        old.every("legacy", 0.2, lambda _: 1 / 0)
+        old.every("legacy", 0.2, lambda _: 1 / 0, retry=False)
         eventually(lambda: ("job-failed", "legacy") in named(old.problems()))
     with release(redis.url, *remaining):
         cleanup(redis.url)
@@ -87,7 +87,7 @@ def test_a_removed_job_is_listed_but_no_problem(redis):
         eventually(lambda: json.loads(new._handle.state())["removedCount"] == 1)
         paste(remedy)
         assert list(jobs(redis.url)) == remaining
-        new.every("legacy", YEAR, lambda _: None)
+        new.every("legacy", YEAR, lambda _: None, retry=False)
         eventually(lambda: "legacy" in jobs(redis.url))
         new.pause_job("legacy")
         paste(remedy)
@@ -97,7 +97,7 @@ def test_a_removed_job_is_listed_but_no_problem(redis):
 def test_a_job_stays_a_problem_while_only_instances_without_jobs_are_left(redis):
     failure = [("job-failed", "legacy")]
     with release(redis.url) as worker:
-        worker.every("legacy", 0.2, lambda _: 1 / 0)
+        worker.every("legacy", 0.2, lambda _: 1 / 0, retry=False)
         eventually(lambda: named(worker.problems()) == failure)
     with release(redis.url) as web:
         eventually(web.is_leader)
@@ -181,7 +181,7 @@ def test_a_job_that_only_a_standby_had_is_removed_by_its_clean_stop_alone(redis,
         eventually(old.is_leader)
         with pytest.raises(ZeroDivisionError):
             old.run_once("legacy", 50 * YEAR * 1000, lambda _: 1 / 0)
-        old.every("legacy", YEAR, lambda _: None)
+        old.every("legacy", YEAR, lambda _: None, retry=False)
         eventually(lambda: jobs(redis.url)["legacy"]["schedule"])
     with release(redis.url, *remaining) as web, contextlib.ExitStack() as stack:
         eventually(web.is_leader)
@@ -218,7 +218,7 @@ def test_a_rerun_makes_up_for_no_later_tick(redis):
         for tick in (older, newer):
             with pytest.raises(ZeroDivisionError):
                 leader.run_once("bill", tick, lambda _: 1 / 0)
-        leader.every("bill", YEAR, lambda run: billed.append(run.tick))
+        leader.every("bill", YEAR, lambda run: billed.append(run.tick), retry=False)
         paste(f"{rerun} {older}")
         eventually(lambda: jobs(redis.url)["bill"]["manual"]["outcome"] == "done")
         assert named(check(redis.url)) == [("job-failed", "bill")]
@@ -237,7 +237,7 @@ def test_a_rerun_bills_its_tick_once(redis):
 
     with member(redis.url) as leader:
         eventually(leader.is_leader)
-        leader.every("bill", 0.2, bill, overlap="skip")
+        leader.every("bill", 0.2, bill, overlap="skip", retry=False)
         eventually(leader.problems)
         remedy = leader.problems()[0].remedy
         leader.pause_job("bill")

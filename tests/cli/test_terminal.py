@@ -82,7 +82,7 @@ def shows(terminal: Terminal, expected: str) -> None:
 
 def test_a_manual_run_is_confirmed(terminal, redis):
     with Election("x", url=redis.url, links="off", heartbeat=0.2, timeout=30) as member:
-        member.every("export", 86_400, lambda _: None)
+        member.every("export", 86_400, lambda _: None, retry=False)
         eventually(member.jobs)
         terminal.type("interrex jobs --name x --run export")
         eventually(lambda: 'job "export" has started' in terminal.screen())

@@ -30,7 +30,7 @@ def test_sentry_gets_each_error_once_with_the_jobs_name():
     sentry_sdk.init(transport=InMemory(), auto_enabling_integrations=False)
     names = run("docs/languages/python.md", "sentry_sdk", "memory:", sentry_sdk=sentry_sdk)
     with names["election"] as election:
-        election.every("export", 0.05, export, overlap="wait")
+        election.every("export", 0.05, export, overlap="wait", retry=False)
         eventually(lambda: len(events) >= 5 and len(ticks) > 6)
     sentry_sdk.get_client().close()
     assert [event.get("tags") for event in events] == [{"kind": "job", "name": "export"}] * 5

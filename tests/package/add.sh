@@ -33,7 +33,7 @@ const election = new (require('interrex').Election)({ name: 'shop', url: 'memory
 election.every('report', 1000, () => {
   console.log(`the job ran on ${globalThis.build}`);
   election.stop();
-});
+}, { retry: false });
 election.start();
 JS
 }
@@ -44,7 +44,7 @@ import interrex
 
 ran = threading.Event()
 with interrex.Election("shop", url="memory:") as election:
-    election.every("report", 1, lambda run: ran.set())
+    election.every("report", 1, lambda run: ran.set(), retry=False)
     ran.wait()
 print("the job ran on", interrex.BUILD)
 PY

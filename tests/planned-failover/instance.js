@@ -38,7 +38,7 @@ async function longRun({ signal }) {
   while (!isEnding && !signal.aborted) await sleep(50);
   if (signal.aborted) report('aborted', id);
 }
-election.every('report', 1000, longRun, { overlap: 'skip' });
+election.every('report', 1000, longRun, { overlap: 'skip', retry: false });
 
 async function write() {
   for (let n = 0; !isEnding; n++) {

@@ -70,7 +70,7 @@ async def main():
     feed_queue(queue, election, source, name="orders")
     worker = Worker("invoices", invoice, {"connection": worker_client(sentinel), "concurrency": 10})
     worker.on("error", lambda error, *_: print(repr(error), file=sys.stderr))
-    election.every("report", 1, long_run, overlap="skip")
+    election.every("report", 1, long_run, overlap="skip", retry=False)
     async with election:
         await write(client, ending)
         await asyncio.Future()

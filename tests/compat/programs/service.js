@@ -60,7 +60,7 @@ const actions = {
   fail: (job, tick) => assert.rejects(election.runOnce(job, tick, () => assert.fail('no disk'))),
   add(job, period, options) {
     const run = ({ tick }) => ticks.push(tick);
-    periodic.set(job, election.every(job, period, run, options));
+    periodic.set(job, election.every(job, period, run, { retry: false, ...options }));
   },
   remove: (job) => periodic.get(job).stop(),
   ticks: () => ticks,

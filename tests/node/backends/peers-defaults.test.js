@@ -93,7 +93,7 @@ describe('a voter', () => {
 
   it('without dir refuses a scheduled job and a feed before it starts', (t) => {
     const [peer] = network(t).voters('');
-    assert.throws(() => peer.every('invoices', 1000, assert.fail), refusal);
+    assert.throws(() => peer.every('invoices', 1000, assert.fail, { retry: false }), refusal);
     assert.throws(() => feedQueue({}, peer, { name: 'orders' }, async function* () {}), refusal);
   });
 

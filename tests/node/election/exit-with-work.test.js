@@ -15,7 +15,7 @@ const patient = { heartbeat: 1000, timeout: 120_000 };
 
 const WORKS = {
   lock: 'election.withLock("key", work)',
-  job: 'election.every("key", 50, work, { overlap: "wait" })',
+  job: 'election.every("key", 50, work, { overlap: "wait", retry: false })',
   attempt: 'election.runOnce("key", 1, work, { attempts: 1 })',
   leadership: 'election.lead(work)',
 };

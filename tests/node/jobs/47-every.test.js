@@ -42,7 +42,7 @@ it('lists a new job, runs it on request, and forgets it when it is stopped', asy
   await election.start();
   await election.whenLeader();
   let runs = 0;
-  const job = election.every('yearly', YEAR, () => runs++, { catchUp: true });
+  const job = election.every('yearly', YEAR, () => runs++, { catchUp: true, retry: false });
   await election.runNow('yearly');
   const [{ tick, next }] = await election.jobs();
   assert.deepEqual([runs, tick, next], [1, null, Math.ceil(Date.now() / YEAR) * YEAR]);
@@ -59,7 +59,10 @@ it('makes up a tick from before its start only with catchUp', async (t) => {
   const earlier = { next, [Symbol.for('interrex.scheduler')]: { schedule: `every ${YEAR} ms` } };
   for (const job of ['plain', 'eager']) {
     await election.runOnce(job, next - YEAR, () => {}, earlier);
-    election.every(job, YEAR, ({ tick }) => ran.push([job, tick]), { catchUp: job === 'eager' });
+    election.every(job, YEAR, ({ tick }) => ran.push([job, tick]), {
+      catchUp: job === 'eager',
+      retry: false,
+    });
   }
   await until(() => ran.length > 0 && warnings.some((text) => /"plain".*missed/.test(text)));
   assert.deepEqual(ran, [['eager', next]]);
@@ -85,16 +88,16 @@ for (const period of [100, YEAR])
     assert.deepEqual([runs[1].tick, runs[1].attempt], [runs[0].tick, 2]);
   });
 
-it('retries an old run after a restart, unless the job was paused or catches up', async (t) => {
+it("retries an old run after a restart, unless it was paused or catches up with 'allow'", async (t) => {
   const name = freshName();
   const old = new Election({ name, url: 'memory:', timeout: 10_000, drainLimit: 50 });
   t.after(() => old.stop());
-  const [jobs, begun, again] = [['paused', 'plain', 'eager'], [], []];
+  const [jobs, begun, again] = [['paused', 'plain', 'eager', 'default'], [], []];
   const hang = (run) => (begun.push(run), once(run.signal, 'abort').then(assert.fail));
   old.on('warning', () => {}).on('error', () => {});
   for (const job of jobs) old.every(job, 100, hang, { retry: true });
   await old.start();
-  await until(() => Date.now() > begun[2]?.tick + 100);
+  await until(() => Date.now() > begun[3]?.tick + 100);
   const election = member(t, name);
   await election.start();
   await old.stop();
@@ -104,16 +107,16 @@ it('retries an old run after a restart, unless the job was paused or catches up'
   for (const [n, job] of jobs.entries())
     election.every(job, 100, ({ attempt }) => (again[n] ??= attempt), {
       retry: true,
-      catchUp: job === 'eager',
+      ...(job !== 'default' && { overlap: 'allow', catchUp: job === 'eager' }),
     });
-  await until(() => again[0] && again[1] && again[2]);
-  assert.deepEqual(again, [1, 2, 1]);
+  await until(() => again[0] && again[1] && again[2] && again[3]);
+  assert.deepEqual(again, [1, 2, 1, 2]);
 });
 
 it("runs the ticks of a frozen leader with overlap: 'wait'", async (t) => {
   const election = member(t);
   const ticks = [];
-  election.every('each', 100, ({ tick }) => ticks.push(tick), { overlap: 'wait' });
+  election.every('each', 100, ({ tick }) => ticks.push(tick), { overlap: 'wait', retry: false });
   await election.start();
   await until(() => ticks.length > 1);
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 350);
@@ -124,7 +127,7 @@ it("runs the ticks of a frozen leader with overlap: 'wait'", async (t) => {
 
 it('reports each failure, and continues after a restart', async (t) => {
   const election = member(t).on('error', () => {});
-  election.every('broken', 20, () => Promise.reject(new Error('no disk')));
+  election.every('broken', 20, () => Promise.reject(new Error('no disk')), { retry: false });
   for (let starts = 0; starts < 2; starts++) {
     await election.start();
     const [error] = await once(election, 'error');
@@ -136,7 +139,7 @@ it('reports each failure, and continues after a restart', async (t) => {
 it('refuses bad arguments at once', (t) => {
   const election = member(t);
   const fn = () => {};
-  election.every('taken', '1000', fn, { jitter: '10', catchUp: 'false' });
+  election.every('taken', '1000', fn, { jitter: '10', catchUp: 'false', retry: false });
   for (const [message, ...args] of [
     [/job name/, '', 1000, fn],
     ...[0, NaN, 10.5, '1h', Infinity, undefined].map((period) => [
@@ -150,7 +153,7 @@ it('refuses bad arguments at once', (t) => {
     [/catchUp/, 'a', 1000, fn, { catchUp: 'maybe' }],
     [/overlap/, 'a', 1000, fn, { overlap: 'never' }],
     [/no option "next"/, 'a', 1000, fn, { next: 1 }],
-    [/already has a job/, 'taken', 1000, fn],
+    [/already has a job/, 'taken', 1000, fn, { retry: false }],
   ])
     assert.throws(() => election.every(...args), { name: 'TypeError', message });
 });

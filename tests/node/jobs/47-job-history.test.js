@@ -71,7 +71,9 @@ it('an error without a name of its own is stored under its class', async (t) => 
 it("every()'s event has the reason of an AggregateError", async (t) => {
   const election = await inMemory(t);
   const failed = new Promise((resolve) => election.on('error', resolve));
-  const job = election.every('job', 20, () => Promise.any([Promise.reject(new Error('refused'))]));
+  const job = election.every('job', 20, () => Promise.any([Promise.reject(new Error('refused'))]), {
+    retry: false,
+  });
   assert.match((await failed).message, /: refused$/);
   job.stop();
 });

@@ -35,7 +35,7 @@ it('every() runs an expression through a deploy, and records it as Nest and Pyth
   const ticks = [];
   const deploy = async () => {
     const election = await started(t, { name: 'billing', url: 'memory:', namespace: 'cron' });
-    const options = { timeZone: 'Asia/Kathmandu', overlap: 'wait', jitter: 100 };
+    const options = { timeZone: 'Asia/Kathmandu', overlap: 'wait', jitter: 100, retry: false };
     election.every('cleanup', '* * * * * *', ({ tick }) => ticks.push(tick), options);
     return election;
   };
@@ -51,7 +51,10 @@ it('every() runs an expression through a deploy, and records it as Nest and Pyth
 it('every() names the fix for what it refuses', () => {
   const election = new Election({ name: 'refusals', url: 'memory:' });
   const refuses = (pattern, schedule, timeZone) =>
-    assert.throws(() => election.every('job', schedule, () => {}, { timeZone }), pattern);
+    assert.throws(
+      () => election.every('job', schedule, () => {}, { timeZone, retry: false }),
+      pattern,
+    );
   for (const expression of cases.refused) refuses(/write five fields/, expression);
   for (const zone of cases.unknownZones) refuses(/an IANA name/, '0 3 * * *', zone);
   for (const schedule of [undefined, '', '5 minutes']) refuses(/or a cron expression/, schedule);
@@ -65,7 +68,7 @@ for (const [substitute, pattern] of [
   it(`every() names the fix if cron is ${substitute}`, () => {
     const program = `const { prototype } = require('node:module'), load = prototype.require;
       prototype.require = function (name) { return load.call(this, name === 'cron' ? '${substitute}' : name); };
-      new (require('interrex').Election)({ name: 'a', url: 'memory:' }).every('job', '0 3 * * *', () => {});`;
+      new (require('interrex').Election)({ name: 'a', url: 'memory:' }).every('job', '0 3 * * *', () => {}, { retry: false });`;
     assert.match(`${spawnSync(process.execPath, ['-e', program]).stderr}`, pattern);
   });
 

@@ -14,7 +14,9 @@ const names = (run) => [run.job, name()];
 it('every() and runNow() name the job', async (t) => {
   const election = await leader(t);
   const first = (job, period) =>
-    new Promise((resolve) => election.every(job, period, (run) => resolve(names(run))));
+    new Promise((resolve) =>
+      election.every(job, period, (run) => resolve(names(run)), { retry: false }),
+    );
   assert.deepEqual(await first('often', 50), ['often', 'often']);
   const manual = first('rare', 86_400_000);
   await election.runNow('rare');

@@ -206,7 +206,7 @@ it('replaces the process of an abandoned background task that has noOverlap', as
 
 it('names the tick of a manual run that is aborted', async (t) => {
   const election = await leading(t, inMemory({ drainLimit: 60_000 }));
-  election.every('job', 366 * 86_400_000, aborted, { timeLimit: 20 });
+  election.every('job', 366 * 86_400_000, aborted, { timeLimit: 20, retry: false });
   await election.runNow('job', { tick: new Date('2019-02-07T00:00:00Z') });
   const message = await until(() => messages(election, 'CANCELLED')[0], 'the warning');
   assert.match(message, /2019-02-07T00:00:00/);

@@ -59,7 +59,7 @@ itOnRedis('missed ticks are listed and counted, and can be run by hand', async (
   assert.match(await registry.metrics(), /interrex_job_missed_ticks\{.*"gaps".*\} 3/);
 
   const years = [];
-  election.every('job', YEAR, (it) => years.push(it.tick / YEAR));
+  election.every('job', YEAR, (it) => years.push(it.tick / YEAR), { retry: false });
   await election.runNow('job', { tick: new Date(50 * YEAR) });
   await jobs('--run', 'job', '--tick', new Date(51 * YEAR).toISOString());
   await jobs('--run', 'job', '--tick', String(52 * YEAR));
@@ -99,7 +99,7 @@ it('a job whose election is never started is reported', async (t) => {
     timers.enable({ apis: ['setTimeout'] });
     new (require('interrex').Election)(settings)
       .on('warning', ({ message }) => /"job".*call start/.test(message) && console.log('warned'))
-      .every('job', 1000, () => {});
+      .every('job', 1000, () => {}, { retry: false });
     timers.tick(10_000);`,
     { name: freshName(), url: 'memory:' },
   );

@@ -68,7 +68,7 @@ it('a gap that is not made up does not hold the job back', async (t) => {
   await until(() => earlier.length > 0, 'the job runs');
   await old.stop();
   await sleep(4 * PERIOD);
-  const runs = schedule(await leading(t, options), { overlap: 'wait', grace: PERIOD });
+  const runs = schedule(await leading(t, options), { retry: false, grace: PERIOD });
   await until(() => runs.length > 0, 'the job goes on after the gap');
   assert.ok(runs[0][0] > earlier.at(-1)[0] + PERIOD);
 });
@@ -76,7 +76,8 @@ it('a gap that is not made up does not hold the job back', async (t) => {
 it('a reload that blocks the event loop while a tick is granted loses no tick', async (t) => {
   const election = await leading(t, fresh());
   const runs = [];
-  const add = () => election.every('job', 1000, ({ tick }) => void runs.push(tick));
+  const add = () =>
+    election.every('job', 1000, ({ tick }) => void runs.push(tick), { retry: false });
   const job = add();
   await until(() => runs.length > 0, 'the job runs');
   const tick = runs[0] + 1000;

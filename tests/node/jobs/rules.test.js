@@ -67,14 +67,14 @@ it('a leader that is blocked from its election on keeps its jobs', async (t) => 
   const options = optionsOf({ heartbeat: 200, stallLimit: 0 });
   const program = `
     const election = new (require('interrex').Election)(settings);
-    election.every('job', 200, () => {}, { overlap: 'wait' });
+    election.every('job', 200, () => {}, { overlap: 'wait', retry: false });
     election.on('elected', () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5000));
     election.start();`;
   const observer = await started(t, { ...options, candidate: false });
   run(t, program, options);
   const { term } = await until(() => observer.leader, 'it leads');
   const standby = await started(t, options);
-  standby.every('job', 200, () => {}, { overlap: 'wait' });
+  standby.every('job', 200, () => {}, { overlap: 'wait', retry: false });
   await sleep(5500);
   await recorded(standby, 'done');
   assert.equal(observer.leader.term, term);

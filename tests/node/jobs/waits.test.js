@@ -42,7 +42,7 @@ describe('the waits of jobs', { concurrency: true }, () => {
     // The tick passes while no instance is running.
     const due = Date.now() + 2000;
     const period = periodWithTickAfter(due);
-    former.every('scheduled', period, () => {});
+    former.every('scheduled', period, () => {}, { retry: false });
     while ((await former.jobs()).length === 0) await sleep(10);
     await former.stop();
     await store.restart(() => sleep(due + 100 - Date.now()));
@@ -50,7 +50,7 @@ describe('the waits of jobs', { concurrency: true }, () => {
     const election = await started(t, options);
     const warnings = [];
     election.on('warning', ({ message }) => warnings.push(message));
-    election.every('scheduled', period, () => {}, { grace: GRACE });
+    election.every('scheduled', period, () => {}, { grace: GRACE, retry: false });
     assert.notEqual(await election.runOnce('job', 1, () => {}, { grace: GRACE }), null);
     const isDone = ({ outcome }) => outcome === 'done';
     while (warnings.length < 2 && !(await election.jobs()).every(isDone)) await sleep(10);
@@ -62,7 +62,8 @@ describe('the waits of jobs', { concurrency: true }, () => {
     // Under Wine a start can block the event loop for a period, which would cost a tick.
     const fresh = await started(t, options);
     const ticks = [];
-    const schedule = (election) => election.every('job', 200, ({ tick }) => void ticks.push(tick));
+    const schedule = (election) =>
+      election.every('job', 200, ({ tick }) => void ticks.push(tick), { retry: false });
     [old, standby].forEach(schedule);
     await until(() => ticks.length > 1, 'the job runs');
     await old.transfer(fresh.id);

@@ -193,8 +193,8 @@ describe('the status page', () => {
 
   it("shows a running job's schedule", async (t) => {
     const election = await leading(t, { name: 'nightly', url: 'memory:' });
-    election.every('sweep', 300_000, () => {});
-    election.every('bill', '0 3 * * *', () => {}, { timeZone: 'UTC' });
+    election.every('sweep', 300_000, () => {}, { retry: false });
+    election.every('bill', '0 3 * * *', () => {}, { timeZone: 'UTC', retry: false });
     const server = createServer(statusPage(election));
     await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
     t.after(() => server.close().closeAllConnections());

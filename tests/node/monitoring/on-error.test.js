@@ -53,7 +53,7 @@ describe('onError', () => {
     const { reported, options } = recording();
     const election = await leading(t, options);
     const hang = ({ signal }) => signal.aborted || once(signal, 'abort');
-    election.every('export', YEAR, hang, { timeLimit: 200 });
+    election.every('export', YEAR, hang, { timeLimit: 200, retry: false });
     await election.runNow('export');
     await until(() => reported.length > 0, 'the run is aborted');
     await election.lead((it) => reported.length > 1 || hang(it), { progressTimeout: 200 });

@@ -81,7 +81,7 @@ class Situation {
     const period = periodOf(given);
     return {
       name: `${name}-${this.id}`, // Nest has one log for all applications
-      options: optionsOf(given),
+      options: { ...(!given.attempts && { retry: false }), ...optionsOf(given) },
       ticks,
       period: period ? 1000 * period : ticks[0] / 1000, // the latter is about three weeks
       expression: period ? `*/${period} * * * * *` : expressionAt(ticks[0], given),

@@ -51,11 +51,11 @@ def test_a_peer_without_dir_refuses_jobs_and_publishes(tmp_path):
     url = f"peers://{','.join(peers)}?self={peers[0]}"
     election = Election("billing", url=url)
     for call in (
-        lambda: election.every("invoices", 60, print),
+        lambda: election.every("invoices", 60, print, retry=False),
         lambda: election.run_once("invoices", 1, print),
         lambda: election.publish(1),
     ):
         with pytest.raises(ConfigError, match="add &dir="):
             call()
     saving = Election("billing", url=f"{url}&dir={quote(str(tmp_path))}")
-    saving.every("invoices", 60, print).stop()
+    saving.every("invoices", 60, print, retry=False).stop()

@@ -39,7 +39,7 @@ def inside(block):
     with block:
         work()
 def run_job(election, **rules):
-    election.every("key", 365 * 86_400, work, **rules)
+    election.every("key", 365 * 86_400, work, retry=False, **rules)
     election.run_now("key")
     working.wait()
 def started(member):
@@ -163,7 +163,7 @@ def test_a_cancelled_job_holds_it_until_its_thread_has_returned(exiting, heir, f
         async def main():
             election = aio.Election(name, **options | {{"drain_limit": 0.05}})
             await election.start()
-            election.every("key", 365 * 86_400, {fn}, overlap="wait")
+            election.every("key", 365 * 86_400, {fn}, overlap="wait", retry=False)
             await election.run_now("key")
             await asyncio.to_thread(working.wait)
             {end or "await election.stop()"}
@@ -193,7 +193,7 @@ def test_a_job_that_the_program_cancels_ends_its_task_and_holds_it(exiting, heir
         async def main():
             election = aio.Election(name, **options | {{"drain_limit": 0.05}})
             await election.start()
-            election.every("key", 365 * 86_400, lambda _: asyncio.to_thread(work), overlap="wait")
+            election.every("key", 365 * 86_400, lambda _: asyncio.to_thread(work), retry=False)
             await election.run_now("key")
             await asyncio.to_thread(working.wait)
             {first}

@@ -128,6 +128,7 @@ class Instance:
         if zone := options.get("time_zone"):
             local = datetime.fromtimestamp(ticks[0], ZoneInfo(zone))
             schedule = f"{f'*/{period} *' if period else f'{local.second} {local.minute}'} * * * *"
+        options = options if "attempts" in options else {"retry": False, **options}
         self._added[name] = self._call(self.election.every, name, schedule, fn, **options)
 
     def run_once(self, name, ticks, period, fn, options):

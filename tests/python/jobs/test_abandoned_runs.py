@@ -58,7 +58,7 @@ class Job:
 @pytest.mark.parametrize("overlap", ["allow", "skip", "wait"])
 def test_every_goes_on_and_stops_beside_many_abandoned_threads(name, overlap):
     with Job() as job, Election(name, **ELECTION) as election:
-        election.every("job", 0.05, job.block, overlap=overlap, time_limit=0.02)
+        election.every("job", 0.05, job.block, overlap=overlap, time_limit=0.02, retry=False)
         eventually(lambda: len(job.hung) >= 12)
         election.stop()
 
@@ -67,7 +67,7 @@ def test_every_goes_on_and_stops_beside_many_abandoned_threads(name, overlap):
 def test_every_repeats_the_tick_of_an_abandoned_thread(name, fails_first):
     with Job(fails_first=fails_first) as job, Job() as other, Election(name, **BRIEF) as election:
         # The other job keeps this leadership, since a new one would find the tick in the ledger.
-        election.every("other", 0.05, other.block, overlap="skip")
+        election.every("other", 0.05, other.block, overlap="skip", retry=False)
         eventually(lambda: other.hung)
         election.every("job", 0.05, job.block, **ATTEMPTS)
         job.await_repetition()
@@ -76,14 +76,16 @@ def test_every_repeats_the_tick_of_an_abandoned_thread(name, fails_first):
 async def test_every_repeats_the_tick_of_an_abandoned_task(name):
     with Job() as job, Job() as other:
         async with aio.Election(name, **BRIEF) as election:
-            election.every("other", 0.05, other.ignore_cancellation, overlap="skip")
+            election.every("other", 0.05, other.ignore_cancellation, overlap="skip", retry=False)
             await asyncio.to_thread(eventually, lambda: other.hung)
             election.every("job", 0.05, job.ignore_cancellation, **ATTEMPTS)
             await asyncio.to_thread(job.await_repetition)
 
 
 @pytest.mark.parametrize("late_error", [None, OSError("502")], ids=["returns", "raises"])
-@pytest.mark.parametrize("options", [{"time_limit": 0.05}, ATTEMPTS], ids=["once", "attempts"])
+@pytest.mark.parametrize(
+    "options", [{"retry": False, "time_limit": 0.05}, ATTEMPTS], ids=["once", "attempts"]
+)
 def test_an_abandoned_attempt_is_logged_at_once_and_only_once(name, caplog, options, late_error):
     threads, released = [], threading.Event()
 
@@ -163,8 +165,10 @@ def is_refused(token):
 def test_the_token_of_an_abandoned_thread_is_refused_in_any_thread(name):
     runs = []
     with Job() as job, Job() as other, Election(name, **ELECTION) as election:
-        election.every("other", 0.05, other.block, overlap="skip")
-        election.every("job", 0.05, lambda run: job.block(runs.append(run)), overlap="skip")
+        election.every("other", 0.05, other.block, overlap="skip", retry=False)
+        election.every(
+            "job", 0.05, lambda run: job.block(runs.append(run)), overlap="skip", retry=False
+        )
         eventually(lambda: other.hung and job.hung)
         token = runs[0].leadership.token
         assert not is_refused(token)
@@ -183,7 +187,11 @@ async def test_the_token_of_an_abandoned_task_is_refused_in_any_thread(name):
     with Job() as job:
         async with aio.Election(name, **ELECTION) as election:
             election.every(
-                "job", 0.05, lambda run: job.ignore_cancellation(runs.append(run)), overlap="skip"
+                "job",
+                0.05,
+                lambda run: job.ignore_cancellation(runs.append(run)),
+                overlap="skip",
+                retry=False,
             )
             await asyncio.to_thread(eventually, lambda: job.hung)
             await election.abort_job("job")

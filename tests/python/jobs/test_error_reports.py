@@ -79,7 +79,7 @@ def test_so_it_is_with_asyncio(name, caplog):
 def test_a_job_that_exits_its_thread_is_logged(name, caplog, monkeypatch):
     monkeypatch.setattr("threading.excepthook", lambda _: None)  # as Python's own does for an exit
     with Election(name, url="memory:", **LASTING) as election:
-        election.every("bill", 0.05, raising(SystemExit("no such customer")))
+        election.every("bill", 0.05, raising(SystemExit("no such customer")), retry=False)
         eventually(lambda: "SystemExit: no such customer" in caplog.text)
 
 
@@ -90,7 +90,7 @@ async def test_a_job_that_awaits_a_cancelled_task_is_logged(name, caplog):
         await subtask
 
     async with aio.Election(name, url="memory:", **LASTING) as election:
-        election.every("bill", 0.05, bill)
+        election.every("bill", 0.05, bill, retry=False)
         await asyncio.to_thread(eventually, lambda: "await subtask" in caplog.text)
     assert 'job "bill" failed at tick' in caplog.text
 
@@ -202,7 +202,7 @@ def test_an_exit_of_a_job_ends_its_event_loop(programs):
         logging.basicConfig(stream=sys.stdout)
         async def main():
             async with aio.Election("exits", url="memory:") as election:
-                election.every("bill", 0.05, lambda _: sys.exit(3))
+                election.every("bill", 0.05, lambda _: sys.exit(3), retry=False)
                 await asyncio.Event().wait()
         try:
             asyncio.run(main())
@@ -225,7 +225,7 @@ def test_an_error_that_is_no_exception_fails_a_run_and_still_reaches_a_caller(na
         with pytest.raises(GreenTimeout):
             election.run_once("called", 1, raising(GreenTimeout()), **TWICE)
         assert errors == []
-        election.every("scheduled", 0.05, raising(GreenTimeout()))
+        election.every("scheduled", 0.05, raising(GreenTimeout()), retry=False)
         eventually(lambda: errors)
         assert {record.last_failure.name for record in election.jobs()} == {"GreenTimeout"}
 
@@ -248,7 +248,7 @@ async def test_a_handover_that_the_tasks_of_a_group_wrap_is_not_reported(name):
     errors, started, ended = [], asyncio.Event(), asyncio.Event()
     hook = {"on_error": lambda error, _: errors.append(error)}
     async with aio.Election(name, url="memory:", drain_limit=0.05, **hook, **LASTING) as election:
-        election.every("export", 0.05, job, overlap="skip")
+        election.every("export", 0.05, job, overlap="skip", retry=False)
         await started.wait()
     await ended.wait()
     await asyncio.sleep(0.1)
@@ -260,5 +260,5 @@ async def test_a_hook_that_awaits_a_cancelled_future_is_logged(name, caplog):
         raise asyncio.CancelledError
 
     async with aio.Election(name, url="memory:", on_error=hook, **LASTING) as election:
-        election.every("bill", 0.05, fails_once)
+        election.every("bill", 0.05, fails_once, retry=False)
         await asyncio.to_thread(eventually, lambda: "on_error failed" in caplog.text)

@@ -44,7 +44,9 @@ def test_rhythm_and_offset_survive_a_rolling_deploy():
 def test_manual_runs_obey_overlap_and_end_with_the_job(name):
     finish = threading.Event()
     with Election(name, url="memory:", **LASTING) as election:
-        job = election.every("yearly", YEAR, lambda _: finish.wait(LIMIT), overlap="skip")
+        job = election.every(
+            "yearly", YEAR, lambda _: finish.wait(LIMIT), overlap="skip", retry=False
+        )
         election.run_now("yearly")
         with pytest.raises(InterrexError, match="still running"):
             election.run_now("yearly")
@@ -62,14 +64,14 @@ def test_only_catch_up_runs_an_old_tick(name, caplog):
         for job, found in runs.items():
             earlier = Once(job, due - YEAR_MS, next=due, schedule=f"every {YEAR_MS} ms")
             election._run_once(earlier, id)
-            election.every(job, YEAR, found.append, catch_up=job == "eager")
+            election.every(job, YEAR, found.append, catch_up=job == "eager", retry=False)
         eventually(lambda: runs["eager"] and "missed" in caplog.text)
     assert ([run.tick for run in runs["eager"]], runs["plain"]) == ([due], [])
 
 
 def test_failures_are_logged_also_after_a_restart(caplog):
     election = TestElection()
-    election.every("broken", 0.02, lambda _: 1 / 0)
+    election.every("broken", 0.02, lambda _: 1 / 0, retry=False)
     for _ in range(2):
         caplog.clear()
         with election:
@@ -79,7 +81,9 @@ def test_failures_are_logged_also_after_a_restart(caplog):
 
 def test_an_exit_is_a_failure(name, caplog):
     with Election(name, url="memory:", **LASTING) as election:
-        election.every("script", 0.05, lambda _: sys.exit(1), grace=timedelta(minutes=1))
+        election.every(
+            "script", 0.05, lambda _: sys.exit(1), grace=timedelta(minutes=1), retry=False
+        )
         eventually(lambda: any(job.last_failure for job in election.jobs()))
         assert election.jobs()[0].last_failure.message == "the job called sys.exit(1)"
         eventually(lambda: 'job "script" failed' in caplog.text)
@@ -89,7 +93,7 @@ def test_asyncio_records_a_plain_function_as_done(name):
     async def main():
         runs = asyncio.Queue()
         async with asyncio.timeout(LIMIT), aio.Election(name, url="memory:", **LASTING) as election:
-            election.every("plain", 0.05, runs.put_nowait, grace=timedelta(minutes=1))
+            election.every("plain", 0.05, runs.put_nowait, grace=timedelta(minutes=1), retry=False)
             while (await runs.get()).last_success is None:
                 pass
 
@@ -153,7 +157,7 @@ def test_ticks_follow_a_clock_that_is_set_back(name, monkeypatch):
     monkeypatch.setattr(period_agenda, "now_ms", lambda: now() + YEAR_MS)
     monkeypatch.setattr(period_agenda.Agenda, "_ask", lambda _, __, once: runs.append(once.tick))
     with Election(name, url="memory:", candidate=False) as election:
-        election.every("poll", 0.05, id)
+        election.every("poll", 0.05, id, retry=False)
         eventually(lambda: runs and runs[-1] > now())
         monkeypatch.setattr(period_agenda, "now_ms", now)
         eventually(lambda: runs[-1] <= now())
@@ -164,7 +168,7 @@ def test_a_second_startup_may_add_its_jobs_again():
 
     async def main():
         runs = asyncio.Queue()
-        election.every("poll", 0.02, runs.put)
+        election.every("poll", 0.02, runs.put, retry=False)
         async with asyncio.timeout(LIMIT), election:
             await election.elect()
             assert (await runs.get()).tick % 20 == 0
@@ -189,23 +193,23 @@ def test_a_second_startup_may_add_its_jobs_again():
 )
 def test_bad_arguments_are_refused_at_once(name, given, message):
     election = Election(name, url="memory:")
-    election.every("taken", 1, id)
+    election.every("taken", 1, id, retry=False)
     with pytest.raises((TypeError, ValueError), match=message):
-        election.every(**{"job": "a", "period": 1, "fn": id, **given})
+        election.every(**{"job": "a", "period": 1, "fn": id, "retry": False, **given})
 
 
 @pytest.mark.parametrize("job", ["a\u00a0b", "a\u200db", "a\u2028b", "\ue000", "é" * 512], ids=len)
 def test_a_name_without_control_characters_is_stored_as_it_is(name, job):
     ran = threading.Event()
     with Election(name, url="memory:") as election:
-        election.every(job, 0.02, lambda run: ran.set())
+        election.every(job, 0.02, lambda run: ran.set(), retry=False)
         assert ran.wait(LIMIT)
         assert [it.job for it in election.jobs()] == [job]
 
 
 def test_its_thread_must_not_hide_a_stall(name):
     with pytest.raises(ConfigError, match="hides stalls"):
-        Election(name, url="memory:", stall_limit=30).every("a", 1, id)
+        Election(name, url="memory:", stall_limit=30).every("a", 1, id, retry=False)
 
 
 @pytest.mark.parametrize("core", [_interrex, _absent])
@@ -226,4 +230,4 @@ def test_an_annotation_that_cannot_be_evaluated_is_accepted(name):
         def __call__(self, run):
             pass
 
-    Election(name, url="memory:").every("report", 3600, Job()).stop()
+    Election(name, url="memory:").every("report", 3600, Job(), retry=False).stop()

@@ -65,7 +65,12 @@ def test_random_expressions_agree_with_node_around_changes_of_the_clocks():
 
 async def test_a_job_moves_from_threads_to_asyncio_and_loses_no_tick():
     place = {"url": "memory:", "namespace": "cron", **LASTING}
-    options = {"time_zone": ZoneInfo("Asia/Kathmandu"), "overlap": "wait", "jitter": 0.1}
+    options = {
+        "time_zone": ZoneInfo("Asia/Kathmandu"),
+        "overlap": "wait",
+        "jitter": 0.1,
+        "retry": False,
+    }
     runs, later = [], asyncio.Queue()
     async with aio.Election("billing", candidate=False, **place):
         with Election("billing", **place) as old:
@@ -83,7 +88,7 @@ def test_a_refusal_names_the_fix(name, monkeypatch):
 
     def refuses(pattern, schedule, zone=None, kind=ValueError):
         with pytest.raises(kind, match=pattern):
-            election.every("job", schedule, print, time_zone=zone)
+            election.every("job", schedule, print, time_zone=zone, retry=False)
 
     for expression in CASES["refused"]:
         refuses("write five fields", expression)

@@ -43,7 +43,7 @@ async def count_lines(fn):
 async def test_a_new_job_and_its_ticks_visit_no_idle_job(name, idle_period):
     async def tick_thrice():
         runs = asyncio.Queue()
-        job = election.every("busy", 0.05, runs.put)
+        job = election.every("busy", 0.05, runs.put, retry=False)
         for _ in range(3):
             await runs.get()
         job.stop()
@@ -52,7 +52,7 @@ async def test_a_new_job_and_its_ticks_visit_no_idle_job(name, idle_period):
         await election.wait_leader()
         alone = await count_lines(tick_thrice)
         for index in range(1000):
-            election.every(f"idle-{index}", idle_period, asyncio.sleep)
+            election.every(f"idle-{index}", idle_period, asyncio.sleep, retry=False)
         while len(await election.jobs()) <= 1000:  # noqa: ASYNC110
             await asyncio.sleep(0.05)
         # The least, because the answers for the idle jobs may still be arriving.
@@ -61,11 +61,11 @@ async def test_a_new_job_and_its_ticks_visit_no_idle_job(name, idle_period):
 
 def test_a_removed_job_is_freed_before_its_next_tick(name):
     with Election(name, url="memory:", **LASTING) as election:
-        election.every("stays", YEAR_S, id)
+        election.every("stays", YEAR_S, id, retry=False)
         functions = weakref.WeakSet()
         for _ in range(100):
             functions.add(fn := lambda _: None)
-            job = election.every("replaced", YEAR_S, fn)
+            job = election.every("replaced", YEAR_S, fn, retry=False)
             election.run_now("stays")  # lets the scheduler see it
             job.stop()
         del fn, job
@@ -83,11 +83,11 @@ def test_a_removal_is_recorded_if_its_replacement_is_removed_unseen(name, monkey
 
     monkeypatch.setattr(Agenda, "_drop", drop_between)
     with Election(name, url="memory:", **LASTING) as election:
-        election.every("stays", YEAR_S, id)
-        job = election.every("digest", YEAR_S, id)
+        election.every("stays", YEAR_S, id, retry=False)
+        job = election.every("digest", YEAR_S, id, retry=False)
         eventually(lambda: len(election.jobs()) == 2)
         job.stop()
-        replacement.append(election.every("digest", YEAR_S, id))
+        replacement.append(election.every("digest", YEAR_S, id, retry=False))
         is_replaced.set()
         eventually(lambda: [it.job for it in election.jobs() if it.unscheduled] == ["digest"])
 

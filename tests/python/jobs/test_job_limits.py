@@ -87,7 +87,7 @@ def test_apscheduler_repeats_a_job_that_reaches_its_limit(member):  # noqa: F811
 )
 def test_a_bad_value_is_refused_by_name(name, option, value, rule):
     with pytest.raises((TypeError, ValueError), match=f"{option} is .*{rule}"):
-        Election(name, url="memory:").every("job", 1, fail, **{option: value})
+        Election(name, url="memory:").every("job", 1, fail, **{"retry": True, option: value})
     with pytest.raises((TypeError, ValueError), match=f"{option} is .*{rule}"):
         gate(BackgroundScheduler(), Election(name, url="memory:"), **{option: value})
 

@@ -18,8 +18,8 @@ def test_every_and_run_now_name_the_job():
     often, rare = queue.Queue(), queue.Queue()
     with TestElection() as election:
         election.elect()
-        election.every("often", 0.05, lambda run: often.put(names(run)))
-        election.every("rare", 86_400, lambda run: rare.put(names(run)))
+        election.every("often", 0.05, lambda run: often.put(names(run)), retry=False)
+        election.every("rare", 86_400, lambda run: rare.put(names(run)), retry=False)
         assert often.get(timeout=LIMIT) == ("often", "often")
         election.run_now("rare")
         assert rare.get(timeout=LIMIT) == ("rare", "rare")

@@ -7,7 +7,7 @@ import math
 import pytest
 
 from interrex import Election, aio
-from interrex._jobs.options import JobOptions, job_options
+from interrex._jobs.options import JobOptions, job_options, schedule_options
 from interrex._once import Overlap
 
 
@@ -18,8 +18,12 @@ from interrex._once import Overlap
 def test_a_method_has_every_option_with_its_default(kind, method, own):
     parameters = inspect.signature(getattr(kind, method)).parameters.values()
     defaults = {it.name: it.default for it in parameters if it.default is not it.empty}
-    options = job_options(defaults)
-    assert JobOptions(**options) == JobOptions()
+    if method == "every":
+        options = schedule_options({**defaults, "retry": False})
+        assert JobOptions(**options) == JobOptions(overlap=Overlap.PREFER_WAIT)
+    else:
+        options = job_options(defaults)
+        assert JobOptions(**options) == JobOptions()
     assert defaults.keys() - options.keys() == own
 
 

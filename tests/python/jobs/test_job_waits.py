@@ -85,14 +85,14 @@ def test_a_leader_that_has_just_booted_runs_the_ticks_that_wait(shared_redis, na
     runs = []
     options = {"url": shared_redis.url, "timeout": 600, **STEADY}
     with Election(name, **options) as old:
-        old.every("job", 0.2, runs.append)
+        old.every("job", 0.2, runs.append, retry=False)
         eventually(lambda: runs)
         with Election(name, **options) as fresh:
             old.transfer(fresh.id)
             eventually(fresh.is_leader)
             token = fresh.token
             time.sleep(0.7)
-            fresh.every("job", 0.2, runs.append)
+            fresh.every("job", 0.2, runs.append, retry=False)
             now = int(time.time() * 1000)
             eventually(lambda: {it.tick for it in runs} >= set(range(runs[0].tick, now, 200)))
             assert fresh.token == token

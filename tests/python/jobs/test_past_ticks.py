@@ -28,7 +28,7 @@ def test_missed_ticks_are_listed(name):
 def test_run_now_takes_a_past_tick(name):
     ticks = []
     with Election(name, url="memory:", **LASTING) as election:
-        election.every("job", YEAR_S, lambda run: ticks.append(run.tick))
+        election.every("job", YEAR_S, lambda run: ticks.append(run.tick), retry=False)
         election.run_now("job", tick=datetime.fromtimestamp(50 * YEAR_S, UTC))
         eventually(lambda: ticks == [50_000 * YEAR_S])
         with pytest.raises(ConfigError, match="none of its ticks"):
@@ -43,7 +43,7 @@ def test_run_now_takes_a_past_tick(name):
 def test_a_missing_start_is_reported(kind, name, caplog, monkeypatch):
     monkeypatch.setattr(reminder, "START_WITHIN_S", 0)
     election = kind(name, url="memory:")
-    election.every("job", 1, id)
+    election.every("job", 1, id, retry=False)
     eventually(lambda: '"job" cannot run: the election has not been started' in caplog.text)
 
 
@@ -53,8 +53,10 @@ def test_a_function_that_blocks_the_loop_is_reported_once(name, caplog, monkeypa
     async def main():
         runs = asyncio.Queue()
         async with aio.Election(name, url="memory:", **LASTING) as election:
-            election.every("plain", 0.05, runs.put_nowait)
-            election.every("threaded", 0.05, lambda _: asyncio.to_thread(time.sleep, 0))
+            election.every("plain", 0.05, runs.put_nowait, retry=False)
+            election.every(
+                "threaded", 0.05, lambda _: asyncio.to_thread(time.sleep, 0), retry=False
+            )
             for _ in range(3):
                 await runs.get()
 

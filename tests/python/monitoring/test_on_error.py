@@ -48,7 +48,7 @@ def errors():
 
 
 @pytest.mark.parametrize("hook", ["hook", "awaited_hook"])
-@pytest.mark.parametrize("more", [{}, {"attempts": 2, "retry_delay": 0.01}])
+@pytest.mark.parametrize("more", [{"retry": False}, {"attempts": 2, "retry_delay": 0.01}])
 def test_a_job_in_a_thread(name, errors, hook, more, caplog):
     with Election(name, on_error=getattr(errors, hook), **OPTIONS) as election:
         election.every("export", 0.1, errors.work, **more)
@@ -58,14 +58,16 @@ def test_a_job_in_a_thread(name, errors, hook, more, caplog):
 
 async def test_a_job_in_a_task(name, errors):
     async with aio.Election(name, on_error=errors.awaited_hook, **OPTIONS) as election:
-        election.every("export", 0.1, errors.awaited)
+        election.every("export", 0.1, errors.awaited, retry=False)
         await asyncio.to_thread(errors.expect, "job", "export")
 
 
 def test_a_job_that_never_returns(name, errors):
     release = threading.Event()
     with Election(name, on_error=errors.hook, drain_limit=0.05, **OPTIONS) as election:
-        election.every("export", 3e7, lambda _: release.wait(2 * LIMIT), time_limit=0.2)
+        election.every(
+            "export", 3e7, lambda _: release.wait(2 * LIMIT), time_limit=0.2, retry=False
+        )
         election.run_now("export")
         eventually(lambda: errors.seen)
         release.set()
@@ -83,7 +85,7 @@ async def test_neither_a_drain_nor_an_error_with_a_caller_is_reported(name, erro
     async with aio.Election(name, on_error=errors.hook, drain_limit=0.05, **OPTIONS) as election:
         with pytest.raises(OSError, match="2"):
             await election.run_once("once", 1, errors.awaited)
-        election.every("export", 0.1, work)
+        election.every("export", 0.1, work, retry=False)
         await started.wait()
     await asyncio.sleep(0.05)
     assert errors.seen == []

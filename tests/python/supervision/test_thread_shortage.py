@@ -62,7 +62,7 @@ def test_a_tick_without_a_thread_fails_and_the_job_goes_on(name, shortage, caplo
     runs, errors = [], []
     with Election(name, on_error=lambda error, _: errors.append(error), **OPTIONS) as election:
         shortage.prefix = "interrex-job-"
-        election.every("bill", 0.05, runs.append, overlap=overlap)
+        election.every("bill", 0.05, runs.append, overlap=overlap, retry=False)
         shortage.end_after(2)
         eventually(lambda: len(runs) >= 2)
         assert election.jobs()[0].last_failure.message == NO_THREAD
@@ -98,16 +98,16 @@ def test_every_that_fails_can_be_called_again(name, shortage):
     with Election(name, **OPTIONS) as election:
         shortage.prefix = "interrex-every-"
         with pytest.raises(RuntimeError, match=NO_THREAD):
-            election.every("bill", 0.05, runs.append)
+            election.every("bill", 0.05, runs.append, retry=False)
         shortage.end_after(1)
-        election.every("bill", 0.05, runs.append)
+        election.every("bill", 0.05, runs.append, retry=False)
         eventually(lambda: runs)
 
 
 def test_an_election_that_cannot_schedule_does_not_stay_a_member(name, shortage):
     runs, election = [], Election(name, **OPTIONS)
     shortage.prefix = "interrex-"
-    election.every("bill", 0.05, runs.append)
+    election.every("bill", 0.05, runs.append, retry=False)
     with pytest.raises(RuntimeError, match=NO_THREAD):
         election.start()
     with Election(name, **OPTIONS) as other:
@@ -237,7 +237,7 @@ def test_scheduling_survives_any_error(name, monkeypatch, caplog):
     runs = []
     fail_twice(monkeypatch, Agenda, "step")
     with Election(name, **OPTIONS) as election:
-        election.every("bill", 0.05, runs.append)
+        election.every("bill", 0.05, runs.append, retry=False)
         eventually(lambda: runs)
     assert f"{name}: scheduling failed: first" in caplog.text
     assert "second" not in caplog.text
@@ -247,7 +247,7 @@ async def test_so_it_does_in_a_task(name, monkeypatch, caplog):
     runs = asyncio.Queue()
     fail_twice(monkeypatch, Agenda, "step")
     async with aio.Election(name, **OPTIONS) as election:
-        election.every("bill", 0.05, runs.put)
+        election.every("bill", 0.05, runs.put, retry=False)
         await asyncio.wait_for(runs.get(), LIMIT)
     assert f"{name}: scheduling failed: first" in caplog.text
 

@@ -32,7 +32,7 @@ async function keepWorking(work, leadership) {
 async function main() {
   await Promise.all([election.start(), group.start()]);
   void election.lead((leadership) => keepWorking('leader', leadership));
-  election.every('job', 1000, ({ leadership }) => note('job', leadership));
+  election.every('job', 1000, ({ leadership }) => note('job', leadership), { retry: false });
   feedQueue(queue, election, { name: 'feed' }, async function* ({ after = 0, signal, leadership }) {
     for (let position = after + 1; ; position++) {
       yield { position, jobs: [{ name: 'event', data: position }] };

@@ -29,12 +29,17 @@ async function* orders({ after = 0, signal, leadership }) {
 function instance(label, url, queue) {
   const election = new Election({ name: 'billing', url, label, profile: 'steady' });
   let exported = 0;
-  election.every('send-invoices', 5000, work);
-  election.every('refresh-prices', 3000, work);
-  election.every('export', 10_000, async () => {
-    await work();
-    if (++exported > 5) throw new Error('disk full');
-  });
+  election.every('send-invoices', 5000, work, { retry: false });
+  election.every('refresh-prices', 3000, work, { retry: false });
+  election.every(
+    'export',
+    10_000,
+    async () => {
+      await work();
+      if (++exported > 5) throw new Error('disk full');
+    },
+    { retry: false },
+  );
   feedQueue(queue, election, { name: 'orders' }, orders);
   return election;
 }

@@ -102,6 +102,10 @@ class Database {
         cause = error;
       }
       found = await this.#locate();
+      if (!suffices(found) && !cause)
+        throw configError(
+          `the queue's connection does not search BullMQ's schema, so no job was added. Behind a pooler, run this as the queue's role, and reconnect the pooler: ALTER ROLE CURRENT_USER SET search_path = "${this.#backend.schema}"`,
+        );
     }
     if (!suffices(found)) {
       const what = found.fences.length

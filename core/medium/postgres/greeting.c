@@ -105,7 +105,7 @@ static int refuse(const irx_medium *medium, const irx__pg_greeting *greeting, ir
     if (greeting->ledger_oid == 0) {
         irx__error_set(error, IRX_EFOREIGN,
                        "%.100s: there is no table %.130s%s: have its owner run the SQL that the "
-                       "schema function prints",
+                       "schema function prints, or \"interrex schema --url\"",
                        shown, ledger,
                        medium->server.config.create_table ? ""
                                                           : ", and table creation is turned off");

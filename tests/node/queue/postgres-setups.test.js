@@ -207,3 +207,15 @@ it('behind PgBouncer, the fence is created and each bulk gets its own ids', asyn
   await assert.rejects(former.addBulk(jobsOf(LARGE)), FENCED);
   assert.equal(await countOf(queue), bulks.flat().length);
 });
+
+it("a connection that has lost BullMQ's search path is told so", async (t) => {
+  const [database, leader] = [await newDatabase(t), await leaderOf(t)];
+  await database.migrate();
+  const connection = new Pool({ connectionString: database.urlOf() });
+  const queue = new Queue('emails', { connection }, createPostgresBackend).on('error', () => {});
+  t.after(() => queue.close().then(() => connection.end()));
+  await assert.rejects(
+    leader.fence(queue).add('job', {}),
+    refused(/does not search BullMQ's schema.*SET search_path = "bullmq"$/),
+  );
+});

@@ -135,6 +135,13 @@ class Database:
                         raise
                     cause = error
                 found = await self._locate()
+                if not found.suffices(needs_procedure) and cause is None:
+                    raise ConfigError(
+                        "the queue's connection does not search BullMQ's schema, so no job was "
+                        "added. Behind a pooler, run this as the queue's role, and reconnect the "
+                        f'pooler: ALTER ROLE CURRENT_USER SET search_path = "{self._schema}"',
+                        "CONFIG",
+                    )
             if not found.suffices(needs_procedure):
                 what = (
                     "no procedure interrex_run, which a bulk of this size needs"

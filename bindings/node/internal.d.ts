@@ -265,3 +265,5 @@ export interface CronTime {
 export const CronCalendar: new (time: CronTime, delay?: number) => Calendar;
 /** The function gives the first match after a time, both on the wall clock and written as UTC. */
 export function wallSearch(time: CronTime): (wall: number) => number;
+/** Whether two time zones can give different ticks. */
+export function dependsOnZone(time: CronTime): boolean;

@@ -34,7 +34,7 @@ const native = require('./native/native.js');
 const { metaOf } = require('./election/options.js');
 const { ONLY_LOGS } = require('./partitions/ability.js');
 const { SUPERVISE, SUPERVISE_KEYS } = require('./partitions/group.js');
-const { wallSearch } = require('./jobs/schedule/cron-search.js');
+const { dependsOnZone, wallSearch } = require('./jobs/schedule/cron-search.js');
 const { CronCalendar } = require('./jobs/schedule/cron-ticks.js');
 const { TickTimer } = require('./jobs/schedule/timer.js');
 const { Period } = require('./jobs/schedule/period.js');
@@ -116,6 +116,7 @@ module.exports = {
   checkFeed,
   closeAll,
   defaults,
+  dependsOnZone,
   earlyReturn,
   effectiveOverlap,
   enter,

@@ -4,33 +4,31 @@
  *
  * `LeaderCron` guards its method and leaves metadata. `cron-explorer.ts` makes the job and its timer.
  */
-import { Logger } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import * as schedule from '@nestjs/schedule';
 import { Cron, SchedulerRegistry } from '@nestjs/schedule';
-import { LOG_CONTEXT } from './common/constants.js';
-import { CRON_OPTIONS, instrumentation } from './jobs/cron-method.js';
+import { CRON_OPTIONS, type CronMethod, instrumentation } from './jobs/cron-method.js';
 import {
   badArgument,
-  type JobOptions,
   jobOptionsOf,
   type LeaderCronOptions,
+  withoutDefaultCatchUp,
 } from './jobs/cron-options.js';
+import { zoneProblems } from './jobs/cron-zone.js';
+import { isTurnedOff } from './jobs/job-problems.js';
 import type { AsyncMethodDecorator } from './common/decorators.js';
 import { type Method, onInjection } from './common/instance-state.js';
 import { decorateJob } from './jobs/job-decorator.js';
 import { checkScheduleFor } from './jobs/schedule-checks.js';
 import { copyIdentity } from './common/metadata.js';
 import { ElectionRegistry } from './election/registry.js';
-import { asText } from './common/settings.js';
+import { asText, configError } from './common/settings.js';
 
 export type { LeaderCronOptions, LeaderScheduleOptions } from './jobs/cron-options.js';
 export { LeaderInterval, type LeaderIntervalOptions } from './jobs/leader-interval.js';
 export { LeaderScheduler } from './jobs/leader-scheduler.js';
 
 type CronTime = Parameters<typeof Cron>[0];
-
-const logger = new Logger(LOG_CONTEXT);
 
 // Not a named import, which a test's mock of the package may lack.
 instrumentation.asInterval = (call, { periodMs, key }) =>
@@ -40,43 +38,42 @@ instrumentation.asInterval = (call, { periodMs, key }) =>
  * `@Cron` for several instances: each has the cron, and only the leader runs it. A tick starts at most once, unless
  * `retry` has an interrupted run repeated. The method receives its `JobRun`, and must return a promise.
  *
- * Example: `@LeaderCron('0 3 * * *', { attempts: 3 }) async report({ tick }: JobRun) { await sendReport(tick); }`
+ * Example: `@LeaderCron('0 3 * * *', { name: 'report', timeZone: 'UTC', retry: true }) async report({ tick }: JobRun) { … }`
  *
  * @param cronTime - as for `@Cron`
  * @param options - those of `@Cron` and of `every()`, and also `election` and `passRun`
  */
 export function LeaderCron(
   cronTime: CronTime,
-  options: LeaderCronOptions<string> = {},
+  options: LeaderCronOptions<string>,
 ): AsyncMethodDecorator {
   return (target, key, descriptor) => {
     const where = `@LeaderCron on ${target.constructor.name}.${String(key)}`;
     const job = jobOptionsOf(options, where);
-    checkCatchUp(cronTime, job, where);
-    if (job.ledger.jitter && typeof cronTime !== 'string')
-      throw badArgument(`${where} has jitter, and a date: jitter requires a cron expression`);
-    const { guarded } = decorateJob(
+    const isDate = typeof cronTime !== 'string';
+    for (const option of ['catchUp', 'jitter'] as const)
+      if (isDate && job.ledger[option])
+        throw badArgument(
+          `${where} has ${option}, and a date: ${option} requires a cron expression`,
+        );
+    const ledger = isDate ? withoutDefaultCatchUp(job.ledger) : job.ledger;
+    const problems = [...zoneProblems(cronTime, job.cron), ...job.problems];
+    const cron = typeof job.name === 'string' ? { ...job.cron, name: job.name } : job.cron;
+    const method = decorateJob(
       '@LeaderCron',
-      { ...job, key, where },
+      { ...job, ledger, problems, key, where },
       target,
       descriptor,
-      (it) => decorated(Cron(asText(cronTime), job.cron), target, key, it),
+      (it) => decorated(Cron(asText(cronTime), cron), target, key, it),
     );
+    const { guarded } = method;
     const visible = descriptor!.value!;
     // For @SentryCron. Nest schedules a method by other metadata, which stays behind the guard.
     if (!Reflect.hasOwnMetadata(CRON_OPTIONS, visible))
       Reflect.defineMetadata(CRON_OPTIONS, Reflect.getMetadata(CRON_OPTIONS, guarded), visible);
-    reportMissingModule(target, where);
+    requireModule(target, method);
     checkScheduleFor(target);
   };
-}
-
-function checkCatchUp(cronTime: CronTime, { ledger, cron }: JobOptions, where: string): void {
-  if (ledger.catchUp !== true || (typeof cronTime === 'string' && cron.name)) return;
-  throw badArgument(
-    `${where} has catchUp, and ${cron.name ? 'a date' : 'no name'}: ` +
-      'catching up requires a cron expression, and a name under which the ticks are recorded',
-  );
 }
 
 /** Sentry instruments whatever `@Cron` or `@Interval` decorates. Behind the guard it sees every run, and no tick of a standby. */
@@ -90,14 +87,17 @@ function decorated(timer: MethodDecorator, target: object, key: string | symbol,
 }
 
 /** Without our module there is no explorer to say so. */
-function reportMissingModule(target: object, where: string): void {
+function requireModule(target: object, method: CronMethod): void {
+  const { where } = method;
   const checked = new WeakSet<ModulesContainer>();
   onInjection(target, Symbol(where), ModulesContainer, (_, modules) => {
     if (checked.has(modules)) return;
     checked.add(modules);
     const has = (token: typeof ElectionRegistry | typeof SchedulerRegistry) =>
       [...modules.values()].some(({ providers }) => providers.has(token));
-    if (has(SchedulerRegistry) && !has(ElectionRegistry))
-      logger.error(`${where} will not run: import LeaderElectionModule.forRoot()`);
+    if (!has(SchedulerRegistry) || has(ElectionRegistry)) return;
+    const all = [...modules.values()].flatMap(({ providers }) => [...providers.values()]);
+    if (!isTurnedOff(method, all))
+      throw configError(`${where} cannot run: import LeaderElectionModule.forRoot()`);
   });
 }

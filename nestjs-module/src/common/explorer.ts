@@ -2,8 +2,8 @@
  * Finds the decorated methods of an application's providers and controllers before anything is
  * started, and those of a lazily loaded module when it is there, and ties them to their elections. A
  * method that names an election nobody set up fails the boot. Request-scoped and transient providers
- * have no one instance to call: a handler there is named in a warning. `@LeaderOnly` needs no tie, and
- * works there too.
+ * have no one instance to call: a job there fails the boot, and a handler is named in a warning.
+ * `@LeaderOnly` needs no tie, and works there too.
  */
 import { Inject, Injectable, Logger, OnModuleInit, Optional } from '@nestjs/common';
 import { DiscoveryService, LazyModuleLoader, ModuleRef } from '@nestjs/core';
@@ -105,6 +105,7 @@ export class LeaderElectionExplorer implements OnModuleInit {
     const knownFeeds = this.registry.feeds.all.length;
     this.exploreAll(this.discovery.getProviders(), this.places.providers);
     this.exploreAll(this.discovery.getControllers(), this.places.controllers);
+    this.jobs.problems.refuse();
     this.tellEvents();
     const newFeeds = this.registry.feeds.all.slice(knownFeeds);
     await Promise.all([...this.preparing.splice(0), ...newFeeds.map(checkFeed)]);
@@ -196,7 +197,9 @@ export class LeaderElectionExplorer implements OnModuleInit {
   private lookAtScoped(wrapper: InstanceWrapper): void {
     const metatype = wrapper.metatype as { prototype?: object } | null;
     refuseRemoteMethods(metatype?.prototype);
-    for (const { decorator, event, name, key } of this.decorated(metatype?.prototype ?? null)) {
+    for (const { decorator, event, name, key, options } of this.decorated(
+      metatype?.prototype ?? null,
+    )) {
       const where = `@${decorator} on ${String(wrapper.name)}.${key}`;
       if (event === 'assigned') this.registry.namedGroup(name!, where);
       else this.registry.named(name, where);
@@ -204,12 +207,14 @@ export class LeaderElectionExplorer implements OnModuleInit {
         ofElection(this.registry.named(name, where)).use.note();
         continue;
       }
-      const problem =
-        `${where} is never called: ${String(wrapper.name)} is request-scoped or transient, so it has no single instance. ` +
-        'Move the method to a provider of the default scope.';
+      const cause =
+        `is never called: ${String(wrapper.name)} is request-scoped or transient, so it has no single instance. ` +
+        'Move the method to a provider of the default scope';
       if (decorator === 'FeedQueue' || decorator === 'LeaderPoll')
-        throw new InterrexError(problem, 'CONFIG');
-      this.logger[event === 'tick' ? 'error' : 'warn'](problem);
+        throw new InterrexError(`${where} ${cause}.`, 'CONFIG');
+      if (event === 'tick')
+        this.jobs.addScoped(String(wrapper.name), options as CronMethod, `it ${cause}`);
+      else this.logger.warn(`${where} ${cause}.`);
     }
   }
 

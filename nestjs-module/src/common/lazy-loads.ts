@@ -10,6 +10,8 @@ export class LazyLoads {
   /** Failed loads included, because Nest may keep their placeholders. */
   private unfinished = 0;
   private readonly loaded: Set<Provider['host']>;
+  /** Nest keeps a module that `onLoad` has refused, so a second load would succeed. */
+  private readonly refused = new Map<Provider['host'], unknown>();
   onLoad: (() => Promise<void>) | undefined;
 
   constructor(discovery: DiscoveryService, loader: LazyModuleLoader) {
@@ -19,8 +21,13 @@ export class LazyLoads {
       this.unfinished++;
       const reference = await load(...args);
       this.unfinished--;
-      this.add(discovery.getProviders().find(({ instance }) => instance === reference)?.host);
-      await this.onLoad?.();
+      const module = discovery.getProviders().find(({ instance }) => instance === reference)?.host;
+      if (this.refused.has(module)) throw this.refused.get(module);
+      this.add(module);
+      await this.onLoad?.().catch((error: unknown) => {
+        if (module) this.refused.set(module, error);
+        throw error;
+      });
       return reference;
     };
   }

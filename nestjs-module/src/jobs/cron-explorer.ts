@@ -1,23 +1,22 @@
 /**
  * Schedules the `@LeaderCron` methods that the explorer finds. Each job asks `@nestjs/schedule` for a timer under a name
- * that it knows, so `SchedulerRegistry` lists it as usual. A job that cannot be scheduled logs an error.
+ * that it knows, so `SchedulerRegistry` lists it as usual. A job that cannot run fails the startup.
  */
 import { Logger } from '@nestjs/common';
 import type { DiscoveryService } from '@nestjs/core';
 import type { SchedulerRegistry } from '@nestjs/schedule';
 import { LOG_CONTEXT } from '../common/constants.js';
 import type { LedgerJob } from './cron-job.js';
+import { createJob, CRON_OPTIONS, type CronMethod, SCHEDULER_NAME, setJob } from './cron-method.js';
+import { JobTable } from './cron-table.js';
 import {
-  createJob,
-  CRON_OPTIONS,
-  type CronMethod,
-  defaultNameOf,
-  SCHEDULER_NAME,
-  setJob,
-} from './cron-method.js';
-import { badArgument } from './cron-options.js';
-import { freeName, JobTable } from './cron-table.js';
-import { defaultNameWarning } from './name-warnings.js';
+  examine,
+  isTurnedOff,
+  JobProblems,
+  missingName,
+  placeOf,
+  takenName,
+} from './job-problems.js';
 import { copyIdentity } from '../common/metadata.js';
 import { areCopies, type Provider } from '../common/provider-copies.js';
 import type { ElectionRegistry } from '../election/registry.js';
@@ -31,7 +30,6 @@ interface Scheduled {
   readonly provider: Provider;
   readonly method: CronMethod;
   readonly job: LedgerJob;
-  readonly timerName: string;
   copies: number;
   /** The last failure that was logged with its tick, and then thrown to the timer. */
   logged?: { error: unknown };
@@ -51,8 +49,9 @@ function withoutRepeatedLog(explorer: ScheduleExplorer, entry: Scheduled): Sched
 
 export class CronExplorer {
   private readonly logger = new Logger(LOG_CONTEXT);
-  /** By the timer's name. */
+  /** By name, across all elections, because timers share one registry. */
   private readonly scheduled = new Map<string, Scheduled>();
+  readonly problems = new JobProblems();
 
   constructor(
     private readonly discovery: DiscoveryService,
@@ -60,8 +59,8 @@ export class CronExplorer {
   ) {}
 
   add(provider: Provider, method: CronMethod): void {
-    const { where, cron, election } = method;
     const instance = provider.instance as object;
+    const where = placeOf(instance.constructor.name, method);
     const first = [...this.scheduled.values()].find(
       (it) => it.method === method && areCopies(it.provider, provider),
     );
@@ -70,36 +69,38 @@ export class CronExplorer {
       setJob(instance, method, first.job);
       return;
     }
-    const member = this.registry.named(election, where);
-    const table = JobTable.of(member);
-    const defaultName = defaultNameOf(instance, method);
-    const name = cron.name || freeName(defaultName, table.jobs);
-    if (table.jobs.get(name)?.settings) {
-      throw badArgument(`${where}: LeaderScheduler already has a job named '${name}'`);
-    }
-    // Sentry names a monitor after its timer. Jobs of two elections may have one name, but timers may not.
-    const timerName = cron.name || freeName(name, this.scheduled);
-    const namesake = this.scheduled.get(timerName)?.method;
-    if (namesake && (namesake.periodMs || method.periodMs)) {
-      throw badArgument(`${where}: ${namesake.where} already has the name '${name}'`);
-    }
+    const member = this.registry.named(method.election, where);
+    const { jobs } = JobTable.of(member);
+    const { name, problems } = examine(instance, method);
+    const owner = this.scheduled.get(name)?.method;
+    if (owner) problems.push(takenName(name, method, owner));
+    if (jobs.get(name)?.settings)
+      problems.push(`LeaderScheduler already has a job named '${name}'`);
+    const obstacle = this.obstacleTo(method);
+    if (obstacle && this.mustRun(method)) problems.push(obstacle);
+    this.problems.add(where, problems);
+    if (problems.length > 0) return;
     // Sentry sends an error only once, so it would drop the tags that onError gives it.
     const isInstrumented =
       method.periodMs !== undefined &&
       !this.registry.hasErrorHook(member) &&
       this.explorers.length > 0;
-    const job = createJob(instance, method, table, name, isInstrumented);
-    table.jobs.set(name, job);
-    const entry = { provider, method, job, timerName, copies: 1 };
-    if (!this.canSchedule(entry)) return;
-    const warning = !cron.name && defaultNameWarning(instance, defaultName, name);
-    if (warning && !cron.disabled) this.logger.warn(`${where}: ${warning}`);
+    const job = createJob(instance, method, this.registry, name, isInstrumented);
+    jobs.set(name, job);
+    if (obstacle || (method.periodMs && method.cron.disabled)) return;
+    const entry = { provider, method, job, copies: 1 };
     if (!method.periodMs) this.requestTimers(entry);
-    // Before version 12, @nestjs/schedule lets the last timer of a name replace the others.
-    const replaced = this.scheduled.get(entry.timerName);
-    replaced?.job.reportOnce(`${replaced.method.where} will not run: ${where} has the same name`);
-    this.scheduled.set(entry.timerName, entry);
+    this.scheduled.set(name, entry);
     this.registry.whenBooted(() => void job.logged(this.start(entry)));
+  }
+
+  /** For a provider that has no single instance. `obstacle` says so. */
+  addScoped(className: string, method: CronMethod, obstacle: string): void {
+    this.problems.add(placeOf(className, method), [
+      ...(method.name ? [] : [missingName(className, method)]),
+      ...method.problems,
+      ...(this.mustRun(method) ? [obstacle] : []),
+    ]);
   }
 
   /** `@nestjs/schedule` stops the timers of the cron jobs. */
@@ -111,31 +112,32 @@ export class CronExplorer {
     }
   }
 
-  private canSchedule({ job, method: { where, cron, ledger, periodMs } }: Scheduled): boolean {
-    if (periodMs) return !cron.disabled;
-    const { isBooted, isForTests } = this.registry;
-    if (!isBooted && this.explorers.length > 0) return true;
-    if (cron.disabled || (isForTests && !ledger.catchUp)) return false;
-    const cause = isBooted
-      ? 'its module was loaded lazily. Import that module at startup, or use LeaderScheduler'
-      : 'import ScheduleModule.forRoot(), with { cronJobs: false } where no job is meant to run';
-    job.reportOnce(`${where} will not run: ${cause}`);
-    return false;
+  private mustRun(method: CronMethod): boolean {
+    return !this.registry.isForTests && !isTurnedOff(method, this.discovery.getProviders());
+  }
+
+  /** Why the job can get no timer. */
+  private obstacleTo({ periodMs }: CronMethod): string | undefined {
+    if (periodMs) return undefined;
+    if (this.registry.isBooted)
+      return 'it cannot run, because its module was loaded lazily. Import that module at startup, or use LeaderScheduler';
+    if (this.explorers.length > 0) return undefined;
+    return 'it cannot run without a scheduler. Import ScheduleModule.forRoot(), with { cronJobs: false } where no job is meant to run';
   }
 
   private requestTimers(entry: Scheduled): void {
-    const { method, job, timerName } = entry;
+    const { method, job } = entry;
     const tick = copyIdentity(method.guarded, () => this.fire(entry));
     const options = Reflect.getMetadata(CRON_OPTIONS, tick) as object;
-    Reflect.defineMetadata(CRON_OPTIONS, { ...options, name: timerName }, tick);
+    Reflect.defineMetadata(CRON_OPTIONS, { ...options, name: job.name }, tick);
     Reflect.defineMetadata(SCHEDULER_NAME, job.name, tick); // what monitoring libraries show
     for (const explorer of this.explorers)
       withoutRepeatedLog(explorer, entry).lookupSchedulers({ tick }, 'tick');
   }
 
   private async start(entry: Scheduled): Promise<void> {
-    const { method, job, copies, timerName } = entry;
-    if (this.scheduled.get(timerName) !== entry) return;
+    const { method, job, copies } = entry;
+    if (this.scheduled.get(job.name) !== entry) return;
     if (copies > 1) {
       this.logger.warn(
         `${method.where}: the class is provided ${copies} times, and only its first instance runs the job. ` +
@@ -170,10 +172,10 @@ export class CronExplorer {
   }
 
   /** There are none where the application has removed them or switched them off. */
-  private findTimers({ job, timerName }: Scheduled): void {
+  private findTimers({ job }: Scheduled): void {
     for (const registry of this.ofScheduleModule<SchedulerRegistry>('getCronJobs')) {
-      const timer = registry.getCronJobs().get(timerName);
-      if (timer) job.addTimer(timer, () => registry.getCronJobs().get(timerName) === timer);
+      const timer = registry.getCronJobs().get(job.name);
+      if (timer) job.addTimer(timer, () => registry.getCronJobs().get(job.name) === timer);
     }
   }
 

@@ -28,11 +28,19 @@ interface CronState {
   readonly waitForCompletion?: boolean;
 }
 
+/**
+ * The ledger keeps a job's record and its pause under its name. A method that several providers inherit needs a function,
+ * which gets the provider, as in `(it: Sync) => it.region`.
+ */
+export type JobName = string | ((instance: never) => string);
+
 /** What `@LeaderCron` and `LeaderScheduler` both take. */
 export interface CommonOptions<Text> extends Omit<ScheduleOptions, 'catchUp' | 'overlap'> {
   /** The election's name; that of `forRoot` if absent. */
   election?: string;
-  /** What becomes of a tick while the job is still running, on any instance. Default `allow`. */
+  /** Whether the next leader makes up the latest missed tick, however late. By default it does if the job may be repeated. */
+  catchUp?: boolean | Text;
+  /** What becomes of a tick while the job is still running, on any instance. Default `wait`. */
   overlap?: Overlap | (Text & {});
   /** As `overlap: 'skip'`, but a backend without locks is accepted, with a warning. */
   waitForCompletion?: boolean | Text;
@@ -69,10 +77,11 @@ export class LedgerJob implements ScheduledJob {
     private readonly options: JobPolicy,
     private readonly loadedMs = Date.now(),
   ) {
-    const policy = effectiveOverlap(options);
+    // The default needs no locks, so only a job that has asked for more is told that the backend lacks them.
+    const report = (problem: string) => options.overlap && this.reportOnce(problem);
     this.election = table.election;
-    this.runs = new Runs(table.election, name, policy, (problem) => this.reportOnce(problem));
-    // Without catchUp, a standby leaves its ticks to a leader that does not use the ledger.
+    this.runs = new Runs(table.election, name, effectiveOverlap(options), report);
+    // Unless catchUp is written, a standby leaves its ticks to a leader that does not use the ledger.
     this.ticks = new TickPlanner(table, this, { ...options, trustLeader: !options.catchUp });
   }
 
@@ -228,7 +237,7 @@ export class LedgerJob implements ScheduledJob {
       if (!this.doesWithoutLedger(error)) throw error;
       const watched = (run: JobRun) =>
         this.runs.failures.watch(run.leadership, () => this.call(run));
-      await this.runs.unrecorded(watched, ticks.tick);
+      await this.runs.tick(watched, ticks.tick);
       return undefined;
     });
   }

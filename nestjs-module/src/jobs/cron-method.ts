@@ -1,9 +1,10 @@
 /** One `@LeaderCron` method: what the decorator leaves for the explorer, and the job that it has on each instance. */
 import type { JobRun } from 'interrex';
 import { LedgerJob } from './cron-job.js';
-import type { JobOptions } from './cron-options.js';
-import type { JobTable } from './cron-table.js';
+import { type JobOptions, withoutDefaultCatchUp } from './cron-options.js';
+import { JobTable } from './cron-table.js';
 import { type Method, stateOf } from '../common/instance-state.js';
+import type { ElectionRegistry } from '../election/registry.js';
 import { shared } from '../common/shared.js';
 import { whileGranted } from '../supervision/leader-only.js';
 
@@ -38,15 +39,11 @@ export function setJob(instance: object, method: CronMethod, job: LedgerJob): Le
   return job;
 }
 
-export function defaultNameOf(instance: object, { key }: CronMethod): string {
-  return `${instance.constructor.name}.${String(key)}`;
-}
-
 /** Every run goes through the instance's method, with all its decorators and proxies. */
 export function createJob(
   instance: object,
   method: CronMethod,
-  table: JobTable,
+  registry: ElectionRegistry,
   name: string,
   isInstrumented = false,
 ): LedgerJob {
@@ -55,5 +52,7 @@ export function createJob(
     whileGranted(method.guarded, () => methods[method.key]!(...args));
   const wrapped = isInstrumented ? instrumentation.asInterval(plain, method) : plain;
   const call = (run: JobRun) => wrapped.apply(instance, method.argumentsOf(run));
-  return setJob(instance, method, new LedgerJob(table, name, call, method.ledger, method.loadedMs));
+  const table = JobTable.of(registry.named(method.election, method.where));
+  const policy = registry.isForTests ? withoutDefaultCatchUp(method.ledger) : method.ledger;
+  return setJob(instance, method, new LedgerJob(table, name, call, policy, method.loadedMs));
 }

@@ -1,55 +1,53 @@
 /** The options of `@LeaderCron` and `LeaderScheduler.add`: their types, and their conversion from strings. */
-import { Logger } from '@nestjs/common';
 import type { Cron } from '@nestjs/schedule';
+import type { Repetition } from 'interrex';
 import {
   isAccepted,
   JOB_OPTIONS,
   jobOptionNames,
   type JobPolicy,
+  unclearRepetition,
   unmetNeed,
 } from 'interrex/internal';
-import { LOG_CONTEXT } from '../common/constants.js';
-import type { CommonOptions } from './cron-job.js';
+import type { CommonOptions, JobName } from './cron-job.js';
 import { asBoolean, asName, asNumber, asText, booleanOf, shown } from '../common/settings.js';
 
 export type CronOptions = NonNullable<Parameters<typeof Cron>[1]>;
 
-/** Each number and boolean may be a string as well. */
+/** Each number and boolean may be a string as well. `Omit` would merge the union of `timeZone` and `utcOffset`. */
 type OrStrings<Options, Text> = {
-  [Name in keyof Options]:
+  [Name in keyof Options as Exclude<Name, 'name'>]:
     Options[Name] | ([Extract<Options[Name], number | boolean>] extends [never] ? never : Text);
 };
 
-/** Those of `@Cron`, and its own. Give at most one of `timeZone` and `utcOffset`. */
+/** Those of `@Cron`, and its own. An expression that depends on the time zone needs one of `timeZone` and `utcOffset`. */
 export type LeaderCronOptions<Text = never> = OrStrings<CronOptions, Text> &
-  CommonOptions<Text> & {
+  CommonOptions<Text> &
+  Repetition<Text> & {
+    /** The job's name in the ledger and in `SchedulerRegistry`. */
+    name: JobName;
     /** Whether a tick passes its `JobRun` to the method. By default, the method's first parameter decides. */
     passRun?: boolean | Text;
-  } & (
-    | { catchUp?: false }
-    | {
-        /** True: the latest missed tick is made up by the next leader, however late. Needs a `name`. */
-        catchUp: boolean | Text;
-        /** The job's name in the ledger and in `SchedulerRegistry`. In the ledger, the default is `Class.method`. */
-        name: string;
-      }
-  );
+  };
 
 /** What {@link LeaderScheduler.add} takes. */
-export interface LeaderScheduleOptions<Text = never> extends CommonOptions<Text> {
-  /** True: the latest missed tick is made up by the next leader, however late. */
-  catchUp?: boolean | Text;
-  timeZone?: string | undefined;
-  /** In minutes, instead of `timeZone`. */
-  utcOffset?: number | Text | undefined;
-}
+export type LeaderScheduleOptions<Text = never> = CommonOptions<Text> &
+  Repetition<Text> & {
+    /** It or `utcOffset` is required if the expression depends on the time zone. */
+    timeZone?: string | undefined;
+    /** In minutes, instead of `timeZone`. */
+    utcOffset?: number | Text | undefined;
+  };
 
 export interface JobOptions {
+  readonly name: JobName | undefined;
   readonly election: string | undefined;
   readonly passRun: boolean | undefined;
   readonly ledger: JobPolicy;
   /** What `@nestjs/schedule` is given. */
   readonly cron: CronOptions & { initialDelay?: number };
+  /** Why the job is refused as it is written, each with its remedy. */
+  readonly problems: readonly string[];
 }
 
 // The options of this module and of `@Cron`. `interrex` defines those of the job.
@@ -62,7 +60,7 @@ export function badArgument(message: string, options?: ErrorOptions): TypeError 
 
 /** `where` names the job in an error. */
 export function jobOptionsOf(options: object | null, where: string): JobOptions {
-  const { election, passRun, ...given } = Object.fromEntries(
+  const { name, election, passRun, ...given } = Object.fromEntries(
     Object.entries(options ?? {}) // JavaScript has null, too
       .map(([name, value]) => [name, converted(name, value, where)]),
   );
@@ -73,21 +71,28 @@ export function jobOptionsOf(options: object | null, where: string): JobOptions 
   const ledger = part(true) as Partial<JobPolicy>;
   const cron = part(false);
   const known = ['name', 'election', ...jobOptionNames(), 'timeZone', ...BOOLEANS, ...NUMBERS];
-  // Only a warning: earlier releases ignored it, and a later @nestjs/schedule may know it.
-  for (const name of Object.keys(cron).filter((it) => !known.includes(it)))
-    new Logger(LOG_CONTEXT).warn(
-      `${where}: unknown option ${name} (the options are ${known.join(', ')})`,
-    );
+  const problems = Object.keys(cron)
+    .filter((it) => !known.includes(it))
+    .map((it) => `unknown option ${it} (the options are ${known.join(', ')})`);
   for (const [name, value] of Object.entries(ledger)) check(name, value, where);
   const problem = unmetNeed(ledger);
   if (problem) throw badArgument(`${where}: ${problem}`);
-  const policy = ledger.overlap ?? (cron.waitForCompletion ? 'prefer-skip' : 'allow');
+  const unclear = unclearRepetition(ledger);
+  if (unclear) problems.push(unclear);
+  const overlap = ledger.overlap ?? (cron.waitForCompletion ? 'prefer-skip' : undefined);
   return {
+    name: name as JobName | undefined,
     election: election as string | undefined,
     passRun: passRun as boolean | undefined,
-    ledger: { ...ledger, overlap: policy },
+    ledger: { ...ledger, overlap },
     cron,
+    problems,
   };
+}
+
+/** For a single date and a testing module, which catch up only if the application has written that. */
+export function withoutDefaultCatchUp(policy: JobPolicy): JobPolicy {
+  return { ...policy, catchUp: policy.catchUp ?? false };
 }
 
 function check(name: string, value: unknown, where: string): void {

@@ -26,6 +26,9 @@ interface Exclusive {
   isOver: boolean;
 }
 
+/** As many as the ledger lets wait. */
+const WAITING_TICKS_MAX = 100;
+
 /** The exclusive runs that the caller is part of. */
 const enclosing = shared('exclusive-runs', () => new AsyncLocalStorage<Exclusive[]>());
 
@@ -34,6 +37,7 @@ export class Runs {
   private readonly isExclusive: boolean;
   /** Resolves when the runs that are in progress or queued here have ended; undefined if there are none. */
   private queue: Promise<unknown> | undefined;
+  private unfinishedTicks = 0;
   /** What unrecorded runs have thrown only because their leadership was ending. */
   readonly interruptions = new WeakSet<object>();
   /** Of the ticks that no ledger records. */
@@ -67,6 +71,13 @@ export class Runs {
     mine.isOver = true;
     if (this.queue === queue) this.queue = undefined;
     return (await started) as T;
+  }
+
+  /** Runs a tick that no ledger records. A job that always lags must not queue them without limit. */
+  async tick(fn: JobFunction, tick: number): Promise<Result> {
+    if (this.isExclusive && this.unfinishedTicks > WAITING_TICKS_MAX) return this.skipped();
+    this.unfinishedTicks++;
+    return this.unrecorded(fn, tick).finally(() => this.unfinishedTicks--);
   }
 
   /** Runs `fn` on the leader, under the job's lock if it needs one. Null if it did not run. */

@@ -12,10 +12,3 @@ export class JobTable extends ScheduleTable<LedgerJob> {
     return tables.get(election)!;
   }
 }
-
-/** Two classes may have one name, and one class two configurations: each has a job of its own. */
-export function freeName(wanted: string, taken: ReadonlyMap<string, unknown>): string {
-  let name = wanted;
-  for (let count = 2; taken.has(name); count++) name = `${wanted} #${count}`;
-  return name;
-}

@@ -1,16 +1,19 @@
 /** What `@LeaderCron` and `@LeaderInterval` share: each guards its method, and leaves metadata for `cron-explorer.ts`. */
-import { Logger } from '@nestjs/common';
-import { LEADER_CRON, LOG_CONTEXT } from '../common/constants.js';
+import { LEADER_CRON } from '../common/constants.js';
 import { wantsRun } from './cron-argument.js';
 import type { LedgerJob } from './cron-job.js';
-import { createJob, type CronMethod, defaultNameOf, jobOn } from './cron-method.js';
-import { JobTable } from './cron-table.js';
+import { createJob, type CronMethod, jobOn } from './cron-method.js';
+import { examine, JobProblems } from './job-problems.js';
 import { replaceMethod } from '../common/decorators.js';
 import type { Method } from '../common/instance-state.js';
 import { callAsLeader, type Lead, registryOf } from '../supervision/leader-only.js';
 import { setMethodMetadata } from '../common/metadata.js';
 
-const logger = new Logger(LOG_CONTEXT);
+const UNCLEAR_PARAMETER =
+  'its first parameter may be meant for other callers. Add passRun: true if a tick is to pass its run, or ' +
+  'passRun: false if it is to pass nothing';
+const TWO_SCHEDULES =
+  'it has two schedules, and only the upper one would run. Give each schedule its own method';
 
 /** @param wrap - is applied to the method behind the guard */
 export function decorateJob(
@@ -30,30 +33,25 @@ export function decorateJob(
     callAsLeader(decorator, instance, guarded, args, { election }, lead),
   );
   const guarded = wrap(inner);
-  const passesRun = job.passRun ?? guessPassRun(target, key, where);
+  const passesRun = job.passRun ?? wantsRun(target, key);
   const argumentsOf = (run: unknown) => (passesRun ? [run] : []);
-  const method: CronMethod = { ...job, guarded, argumentsOf, loadedMs: Date.now() };
-  if (Reflect.hasOwnMetadata(LEADER_CRON, target, key))
-    logger.error(`${where} is applied twice, and only the upper schedule runs: use two methods`);
+  const problems = [...job.problems];
+  if (passesRun === 'unclear') problems.push(UNCLEAR_PARAMETER);
+  const lower = Reflect.getOwnMetadata(LEADER_CRON, target, key) as CronMethod | undefined;
+  if (lower && !lower.cron.disabled) problems.push(TWO_SCHEDULES);
+  const method: CronMethod = { ...job, problems, guarded, argumentsOf, loadedMs: Date.now() };
   setMethodMetadata(LEADER_CRON, method, target, key, descriptor!.value as Method);
   return method;
-}
-
-function guessPassRun(target: object, key: string | symbol, where: string): boolean {
-  const guess = wantsRun(target, key);
-  if (guess !== 'unclear') return guess;
-  logger.warn(
-    `${where}: its first parameter may be meant for other callers, so a tick passes no argument. ` +
-      'Set passRun: true to receive the run, or passRun: false to confirm.',
-  );
-  return false;
 }
 
 /** An instance that the explorer has not scheduled, such as a request-scoped one, gets a job for its calls alone. */
 function jobOf(instance: object, method: CronMethod, decorator: string): LedgerJob {
   const known = jobOn(instance, method);
   if (known !== undefined) return known;
-  const { where, election, cron } = method;
-  const table = JobTable.of(registryOf(instance, where, decorator).named(election, where));
-  return createJob(instance, method, table, cron.name || defaultNameOf(instance, method));
+  const registry = registryOf(instance, method.where, decorator);
+  const { name, problems } = examine(instance, method);
+  const found = new JobProblems();
+  found.add(method.where, problems);
+  found.refuse();
+  return createJob(instance, method, registry, name);
 }

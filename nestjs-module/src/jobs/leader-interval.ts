@@ -1,6 +1,7 @@
 /** `@LeaderInterval`: a job that is due once per period. Neither its code nor its types may need `@nestjs/schedule`. */
-import type { ScheduleOptions } from 'interrex';
+import type { Repetition, ScheduleOptions } from 'interrex';
 import { jobOptionNames, Period } from 'interrex/internal';
+import type { JobName } from './cron-job.js';
 import { badArgument, jobOptionsOf } from './cron-options.js';
 import type { AsyncMethodDecorator } from '../common/decorators.js';
 import { decorateJob } from './job-decorator.js';
@@ -9,30 +10,31 @@ import { asNumber, refuseUnknown, shown } from '../common/settings.js';
 const OWN_OPTIONS = ['name', 'election', 'passRun', 'disabled', 'waitForCompletion'];
 
 /** What {@link LeaderInterval} takes. */
-export interface LeaderIntervalOptions extends ScheduleOptions {
-  /** The job's name in the ledger. Default `Class.method`; `catchUp` needs one. */
-  name?: string;
-  /** The election's name; that of `forRoot` if absent. */
-  election?: string;
-  /** Whether a tick passes its `JobRun` to the method. By default, the method's first parameter decides. */
-  passRun?: boolean | string;
-  /** True: this instance does not schedule the job. */
-  disabled?: boolean | string;
-  /** As `overlap: 'skip'`, but a backend without locks is accepted, with a warning. */
-  waitForCompletion?: boolean | string;
-}
+export type LeaderIntervalOptions = ScheduleOptions &
+  Repetition & {
+    /** The job's name in the ledger. */
+    name: JobName;
+    /** The election's name; that of `forRoot` if absent. */
+    election?: string;
+    /** Whether a tick passes its `JobRun` to the method. By default, the method's first parameter decides. */
+    passRun?: boolean | string;
+    /** True: this instance does not schedule the job. */
+    disabled?: boolean | string;
+    /** As `overlap: 'skip'`, but a backend without locks is accepted, with a warning. */
+    waitForCompletion?: boolean | string;
+  };
 
 /**
  * Runs the method on the leader at each multiple of the period in Unix time, so deploys do not change its rhythm. A tick
  * starts at most once, unless `retry` is set. The method receives its `JobRun`, and must return a promise.
  *
- * Example: `@LeaderInterval(60_000, { overlap: 'skip' }) async refresh({ signal }: JobRun) { await poll(signal); }`
+ * Example: `@LeaderInterval(60_000, { name: 'refresh', retry: true }) async refresh({ signal }: JobRun) { await poll(signal); }`
  *
  * @param period - in milliseconds
  */
 export function LeaderInterval(
   period: number | string,
-  options: LeaderIntervalOptions = {},
+  options: LeaderIntervalOptions,
 ): AsyncMethodDecorator {
   return (target, key, descriptor) => {
     const where = `@LeaderInterval on ${target.constructor.name}.${String(key)}`;
@@ -45,8 +47,6 @@ export function LeaderInterval(
     const job = jobOptionsOf(options, where);
     if ((job.ledger.jitter ?? 0) > periodMs)
       throw badArgument(`${where}: jitter is ${job.ledger.jitter}, but must not exceed the period`);
-    if (job.ledger.catchUp && !job.cron.name)
-      throw badArgument(`${where} has catchUp, and no name under which the ticks are recorded`);
     decorateJob('@LeaderInterval', { ...job, key, where, periodMs }, target, descriptor);
   };
 }

@@ -6,8 +6,14 @@ import type { JobRun } from 'interrex';
 import { isJobName, JOB_NAME_RULE, jobOptionNames } from 'interrex/internal';
 import type { CronJob } from './cron-times.js';
 import { LedgerJob, msToNextTick } from './cron-job.js';
-import { badArgument, jobOptionsOf, type LeaderScheduleOptions } from './cron-options.js';
+import {
+  badArgument,
+  jobOptionsOf,
+  type LeaderScheduleOptions,
+  withoutDefaultCatchUp,
+} from './cron-options.js';
 import { JobTable } from './cron-table.js';
+import { zoneProblems } from './cron-zone.js';
 import { checkTimers } from './schedule-checks.js';
 import { ElectionRegistry } from '../election/registry.js';
 import { asText, refuseUnknown, shown } from '../common/settings.js';
@@ -36,13 +42,13 @@ export class LeaderScheduler implements OnModuleDestroy {
     name: string,
     expression: string,
     fn: (run: JobRun) => unknown,
-    options: LeaderScheduleOptions<string> = {},
+    options: LeaderScheduleOptions<string>,
   ): void {
     const where = `LeaderScheduler.add(${shown(name)})`;
     if (!isJobName(name)) throw badArgument(`${where}: the name must be ${JOB_NAME_RULE}`);
     if (typeof fn !== 'function') throw badArgument(`${where}: the job must be a function`);
     refuseUnknown(options, [...OWN_OPTIONS, ...jobOptionNames()], where, badArgument);
-    const { election, ledger, cron } = jobOptionsOf(options, where);
+    const { election, ledger, cron, problems } = jobOptionsOf(options, where);
     const table = JobTable.of(this.registry.named(election, where));
     const known = table.jobs.get(name);
     if (known !== undefined && known.settings === undefined) {
@@ -55,7 +61,10 @@ export class LeaderScheduler implements OnModuleDestroy {
       known.call = fn;
       return;
     }
-    const job = new LedgerJob(table, name, fn, ledger);
+    const changes = [...zoneProblems(expression, cron), ...problems];
+    if (changes.length > 0) throw badArgument(`${where}: ${changes.join('. Also, ')}`);
+    const policy = this.registry.isForTests ? withoutDefaultCatchUp(ledger) : ledger;
+    const job = new LedgerJob(table, name, fn, policy);
     const timer = makeTimer(name, time, () => job.logged(job.fire()), where);
     if (this.isClosed) return;
     known?.end();

@@ -85,7 +85,7 @@ function checkMetadata(decorator: () => MethodDecorator, ...expected: string[]):
     expect(keys.length === 0 || keys.includes(key), `the metadata ${key}`);
 }
 
-function stoppedTimer(cronTime: string): CronJob {
+export function stoppedTimer(cronTime: string): CronJob {
   const registry = new schedule.SchedulerRegistry();
   const providers = Reflect.getMetadata('providers', schedule.ScheduleModule) as unknown[];
   const orchestrator = Reflect.construct(classWith('mountCron', providers)!, [registry]);
@@ -109,7 +109,7 @@ function classWith(method: string, tokens: unknown[]) {
     .find((it) => method in Object(it.prototype));
 }
 
-function attempt<T>(call: () => T): T | undefined {
+export function attempt<T>(call: () => T): T | undefined {
   try {
     return call();
   } catch {

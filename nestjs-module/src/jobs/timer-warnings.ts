@@ -33,6 +33,6 @@ export function timerWarning(method: DecoratedMethod, where: string): string | u
   if (!(periodMs > POLL_MAX_MS)) return undefined;
   return (
     `${where} also has @Interval, which counts from the start of each instance, so a deploy or a failover repeats ` +
-    `or delays a run. Replace both with @LeaderInterval(${periodMs}), and give its errors to your tracker with onError.`
+    `or delays a run. Replace both with @LeaderInterval(${periodMs}, { name, retry }), and give its errors to your tracker with onError.`
   );
 }

@@ -25,6 +25,14 @@ function isEveryHour(time) {
   return countOf(fieldsOf(time).hour) === 24;
 }
 
+/** Whether two time zones can give different ticks. Their offsets differ by quarters of an hour. @param {CronTime} time @returns {boolean} */
+function dependsOnZone(time) {
+  const { minute, dayOfMonth, month, dayOfWeek } = fieldsOf(time);
+  const isEveryDay = countOf(dayOfMonth) === 31 && countOf(month) === 12 && countOf(dayOfWeek) >= 7;
+  const isEveryQuarter = Object.keys(minute).every((it) => minute[(Number(it) + 15) % 60]);
+  return !(isEveryDay && isEveryHour(time) && isEveryQuarter);
+}
+
 /** Returns a function that gives the first matching time after a time, both on the wall clock and written as UTC. @param {CronTime} time @returns {(wall: number) => number} */
 function wallSearch(time) {
   const { second, minute, hour, dayOfMonth, month, dayOfWeek } = fieldsOf(time);
@@ -103,4 +111,4 @@ function changeIn(offsetAt, from, to, before = offsetAt(from)) {
   return to;
 }
 
-module.exports = { DAY_MS, SECOND_MS, changeIn, isEveryHour, offsetsOf, wallSearch };
+module.exports = { DAY_MS, SECOND_MS, changeIn, dependsOnZone, isEveryHour, offsetsOf, wallSearch };

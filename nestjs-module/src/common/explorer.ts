@@ -223,7 +223,8 @@ export class LeaderElectionExplorer implements OnModuleInit {
       for (const { metadataKey, decorator, event } of DECORATORS) {
         const options = method.optionsOf<{ name?: string; election?: string }>(metadataKey);
         if (options === undefined) continue;
-        const name = options.name ?? options.election;
+        // A job's name is its own. Any other is that of an election or a group.
+        const name = event === 'tick' ? options.election : (options.name ?? options.election);
         const written = 'periodMs' in options ? 'LeaderInterval' : decorator;
         yield { decorator: written, event, key: method.key, method, name, options };
       }

@@ -5,6 +5,7 @@
 const { createHash, randomUUID } = require('node:crypto');
 const { setImmediate: nextTurn } = require('node:timers/promises');
 const { refusal } = require('../common/arguments.js');
+const { defineCommand } = require('../common/define-command.js');
 const { configError, hasCode } = require('../common/error.js');
 const { bindSocketTimeout } = require('../common/socket-timeout.js');
 const fences = require('../fence/redis.js');
@@ -235,7 +236,7 @@ class RedisStore {
     const text = addersOf(adders.flatMap((name) => scripts.get(name) ?? [])) + texts.lua;
     const lua = isFenced ? fences.before(text) : text;
     const command = `interrex:feed:${keyCount}:${createHash('sha1').update(lua).digest('hex')}`;
-    client.defineCommand(command, { lua, numberOfKeys: keyCount + Number(isFenced) });
+    defineCommand(client, command, { lua, numberOfKeys: keyCount + Number(isFenced) });
     this.#commands.set(client, (this.#commands.get(client) ?? new Map()).set(parts, command));
     return command;
   }

@@ -3,11 +3,12 @@
 // and the leader's token beside its own keys and arguments. Everything else goes through as it is. It knows no queue:
 // which scripts add, `fence` is told.
 
+const { defineCommand } = require('../common/define-command.js');
 const { configError } = require('../common/error.js');
 const { bindSocketTimeout } = require('../common/socket-timeout.js');
 const fences = require('../fence/redis.js');
 const { refusal } = require('../fence/token.js');
-const { Bursts } = require('./burst.js');
+const { merging } = require('./burst.js');
 const { execute } = require('./execute.js');
 const { sendAsOne } = require('./one-script.js');
 const { scriptOf, scriptsIn } = require('./scripts.js');
@@ -38,7 +39,7 @@ function fence(client, scripts, stands) {
     for (const [name, { lua, numberOfKeys }] of scripts) {
       const command = `${name}:fenced:${count}`;
       const fenced = Array.from({ length: count }).reduce(fences.before, lua);
-      client.defineCommand(command, { lua: fenced, numberOfKeys: numberOfKeys + count });
+      defineCommand(client, command, { lua: fenced, numberOfKeys: numberOfKeys + count });
       commands[count].set(name, command);
     }
   };
@@ -68,38 +69,32 @@ function fence(client, scripts, stands) {
     }
   };
   const asOne = (adds) => sendAsOne(client, scripts, adds);
-  const bursts = new Bursts(sendAlone, asOne);
+  const sendAdd = merging(client, sendAlone, asOne);
   const send = (name, args) => {
     try {
-      return bursts.send(addOf(name, args));
+      return sendAdd(addOf(name, args));
     } catch (error) {
       return Promise.reject(error);
     }
   };
-  const multi = (...args) => {
-    bursts.flush();
-    return transaction(client, args, { scripts, addOf, behind, asOne });
-  };
+  const parts = { scripts, addOf, behind, asOne };
   const own = {
     runCommand: (name, args) =>
-      scripts.has(name) ? send(name, args) : (bursts.flush(), client.runCommand(name, args)),
-    multi,
-    // All or nothing: of many jobs none is added once a later leader has written.
-    pipeline: multi,
+      scripts.has(name) ? send(name, args) : client.runCommand(name, args),
+    multi: (...args) => transaction(client, 'multi', args, parts),
+    pipeline: (...args) => transaction(client, 'pipeline', args, parts),
   };
   return stand(client, (key) => {
     if (scripts.has(key)) return (...args) => send(key, args.flat());
-    if (key in own) return key in client ? own[key] : undefined;
-    bursts.flush();
-    return undefined;
+    return Object.hasOwn(own, key) && key in client ? own[key] : undefined;
   });
 }
 
 /**
  * A transaction that is refused as a whole: all that it adds stands under the same registers. While it has nothing but adds, it
- * only collects them, so that they can go as one script.
+ * only collects them, so that they can go as one script. A pipeline that begins with an add becomes a transaction too.
  */
-function transaction(client, given, { scripts, addOf, behind, asOne }) {
+function transaction(client, kind, given, { scripts, addOf, behind, asOne }) {
   const adds = [];
   const calls = [];
   let commands, queue, failure;
@@ -111,7 +106,7 @@ function transaction(client, given, { scripts, addOf, behind, asOne }) {
   };
   const open = () => {
     if (commands) return commands;
-    commands = client.multi(...given);
+    commands = client[adds.length > 0 ? 'multi' : kind](...given);
     queue = scriptsIn(client, commands);
     for (const add of adds) run(...behind(add));
     return commands;

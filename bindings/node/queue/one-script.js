@@ -3,6 +3,7 @@
 // client itself recovers from NOSCRIPT and READONLY.
 
 const { createHash } = require('node:crypto');
+const { defineCommand } = require('../common/define-command.js');
 const fences = require('../fence/redis.js');
 const { withTexts } = require('../fence/texts.js');
 const { refusal } = require('../fence/token.js');
@@ -40,7 +41,7 @@ function commandOf(client, scripts, names, keyCount) {
   const adders = addersOf(names.flatMap((name) => scripts.get(name) ?? []));
   const lua = fences.before(adders + texts.lua);
   const command = `interrex:bulk:${createHash('sha1').update(lua).digest('hex')}`;
-  client.defineCommand(command, { lua, numberOfKeys: keyCount + 1 });
+  defineCommand(client, command, { lua, numberOfKeys: keyCount + 1 });
   defined.set(client, commands.set(String(names), command));
   return command;
 }

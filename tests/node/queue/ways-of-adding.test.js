@@ -3,6 +3,7 @@
 
 const assert = require('node:assert/strict');
 const { after, before, describe, it } = require('node:test');
+const { setTimeout: sleep } = require('node:timers/promises');
 const { claim } = require('interrex/bullmq');
 const { freshName, leading, until } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
@@ -26,9 +27,10 @@ after(() => {
 const leaderOf = (t) => leading(t, { name: freshName(), url: 'memory:' });
 const place = () => ({ host: '127.0.0.1', port: server.port });
 const closed = (t, queue) => (t.after(() => queue.close()), queue);
+const clientOf = (queue) => (queue.backend ?? queue).client;
 
 for (const copy of SHARE) {
-  const { open, library } = load(copy);
+  const { open, library, subpath } = load(copy);
   const Queue =
     library?.Queue ?? require(require.resolve(copy, { paths: [`${__dirname}/../queues`] }));
   const queueOf = (t, name = freshName('queue'), options) =>
@@ -154,6 +156,60 @@ for (const copy of SHARE) {
         [undefined, undefined, true, undefined],
       );
       assert.equal(await redis.llen(queue.toKey('wait')), 4);
+    });
+
+    it("adds that begin together are overtaken neither by the queue's own, nor by its close()", async (t) => {
+      const [leader, queue] = [await leaderOf(t), queueOf(t)];
+      const [view, other] = [leader.fence(queue), (await leaderOf(t)).fence(queue)];
+      for (const it of [view, other, queue]) await it.add('job', {});
+      const adders = [view, view, view, other, other, other, view, view, queue];
+      const jobs = await Promise.all(adders.map((it) => it.add('job', {})));
+      assert.deepEqual(
+        jobs.map(({ id }) => Number(id)),
+        adders.map((_, n) => 4 + n),
+      );
+      await Promise.all([...[1, 2, 3].map(() => view.add('job', {})), queue.close()]);
+      assert.equal(await redis.llen(queue.toKey('wait')), 15);
+    });
+
+    it('a client with enableAutoPipelining adds while it collects other commands', async (t) => {
+      const leader = await leaderOf(t);
+      const queue = closed(t, open(freshName('queue'), { ...place(), enableAutoPipelining: true }));
+      await queue.add('job', {});
+      const collected = (await clientOf(queue)).ping();
+      const view = leader.fence(queue);
+      const bulk = [1, 2].map((data) => ({ name: 'job', data }));
+      await Promise.all([
+        collected,
+        ...[1, 2, 3].map(() => view.add('job', {})),
+        view.addBulk(bulk),
+      ]);
+      assert.equal(await countOf(queue), 6);
+    });
+
+    it('so does a feed on such a client', async (t) => {
+      const leader = await leaderOf(t);
+      const queue = closed(t, open(freshName('queue'), { ...place(), enableAutoPipelining: true }));
+      const client = await clientOf(queue);
+      require(subpath).feedQueue(queue, leader, { name: 'orders' }, async function* ({ after }) {
+        if (after !== undefined) return;
+        // While one pipeline waits for its answer, the next one stays open.
+        void client.blpop(freshName(), 0.2);
+        await sleep(20);
+        void client.ping();
+        yield { position: 1, jobs: [{ name: 'job', data: {} }] };
+      });
+      await until(async () => (await countOf(queue)) === 1, 'the job is queued');
+      await leader.stop();
+    });
+
+    it("its client has the class of the queue's, and a pipeline is no transaction", async (t) => {
+      const [leader, queue] = [await leaderOf(t), queueOf(t)];
+      const [client, plain] = [await clientOf(leader.fence(queue)), await clientOf(queue)];
+      assert.equal(client.constructor.name, plain.constructor.name);
+      const [pong, [error]] = await client.pipeline().ping().get().exec();
+      assert.deepEqual(pong, [null, 'PONG']);
+      assert.match(error.message, /wrong number of arguments/);
     });
 
     if (!library) {

@@ -185,6 +185,7 @@ for (const copy of SHARE) {
 
     it('asking again gives the same view, unless the options differ', async (t) => {
       const [leader, queue] = [await leaderOf(t), queueOf(t)];
+      await countOf(queue); // BullMQ 5 can leave a rejection unhandled if it is closed while it connects
       assert.equal(leader.fence(queue), leader.fence(queue));
       assert.notEqual(leader.fence(queue), leader.fence(queue, { chunk: 2 }));
       assert.throws(() => leader.fence(queue, { chunks: 2 }), refused(/chunks/));

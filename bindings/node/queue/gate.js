@@ -106,7 +106,7 @@ class Gate {
     return writerOf(this.#election[SOURCE], leaderships.getStore());
   }
 
-  /** `leadership` is the one that the add has to belong to, if any. */
+  /** @param {any} [leadership] - the one that the add has to belong to, if any */
   token(leadership = this.writer()) {
     const { token } = this.#election;
     const isCurrent = () => sameToken(token, leadership.token) && !isRevoked(leadership);

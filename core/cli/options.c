@@ -32,8 +32,8 @@ const cli_option cli_options[CLI_KEYS + 1] = {
                       "keep leadership for at least this long, even if the command exits sooner"},
     [CLI_TICK] =
         {"tick", 0, "TICK", CLI_RUN | CLI_JOBS,
-         "run the command once for this tick among all hosts: minute (the nearest full "
-         "minute), or a number; with jobs --run: the past tick to run, such as 2030-01-31T03:00Z"},
+         "run the command once for this tick among all hosts: minute (for a start up to 55 s "
+         "late), or a number; with jobs --run: the past tick to run, such as 2030-01-31T03:00Z"},
     [CLI_RETRY] = {"retry", 0, NULL, CLI_RUN, "with --tick: run it again if it is interrupted"},
     [CLI_ATTEMPTS] = {"attempts", 0, "N", CLI_RUN,
                       "with --tick: run it up to N times if it fails or is interrupted"},

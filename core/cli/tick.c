@@ -7,14 +7,14 @@
 
 #include <string.h>
 
-enum { MINUTE_MS = 60000 };
+enum { MINUTE_MS = 60000, EARLY_MS = 5000 };
 
 static bool read_tick(const char *text, int64_t *tick)
 {
     uint64_t number;
     if (strcmp(text, "minute") == 0) {
-        /* The nearest, so that hosts agree although their clocks or their crons differ by seconds. */
-        *tick = (irx__clock_wall_ns() / 1000000 + MINUTE_MS / 2) / MINUTE_MS * MINUTE_MS;
+        /* A timer goes by this host's clock, so it is hardly ever early, but can be very late. */
+        *tick = (irx__clock_wall_ns() / 1000000 + EARLY_MS) / MINUTE_MS * MINUTE_MS;
         return true;
     }
     const bool is_number = irx__read_number((irx__span){text, strlen(text)}, IRX_TICK_MAX, &number);

@@ -2,7 +2,9 @@
 
 import contextlib
 import json
+import pathlib
 import signal
+import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -11,7 +13,7 @@ from private_servers import LIMIT, eventually
 
 from interrex import Election
 
-from .command import Place, interrex, pid_in
+from .command import Place, clean_environment, interrex, pid_in
 
 FOREVER = "echo $$ > pid; while :; do sleep 0.01; done"
 QUICK = ["--heartbeat", "100ms", "--timeout", "2s"]
@@ -53,13 +55,26 @@ def test_a_failure_is_its_hosts_status_and_is_listed_and_reset(place):
     (job,) = jobs(place)
     assert (job["job"], job["outcome"], job["runner"]) == ("a report", "failed", "web-1")
     assert job["tick"] % 60_000 == 0
-    assert abs(job["tick"] - job["startedAt"]) < 30_000 + LIMIT * 1000
+    assert -5000 <= job["startedAt"] - job["tick"] < 55_000 + LIMIT * 1000
     name, tick, outcome, _, due, runner = place.ask("jobs").stdout.rstrip("\n").split("\t")
     assert (name, tick[-4:], outcome, due, runner) == ("a report", ":00Z", "failed", "-", "web-1")
     unknown = place.ask("jobs", "--reset", "another")
     assert (unknown.returncode, 'no job is named "another"' in unknown.stderr) == (1, True)
     assert place.ask("jobs", "--reset", "a report").returncode == 0
     assert place.ask("jobs").returncode == 1
+
+
+def test_hosts_from_5_s_early_to_55_s_late_have_one_minute(place, tmp_path):
+    def start_at(second):
+        env = clean_environment(LD_PRELOAD=str(library), FIXED_TIME=str(minute + second))
+        done = place.ask("run", "--tick", "minute", "printenv", "INTERREX_TICK", env=env)
+        assert done.returncode == 0, done.stderr
+        return int(done.stdout) // 1000 - minute if done.stdout else None
+
+    library, minute = tmp_path / "fixed_clock.so", 1_577_847_600
+    source = pathlib.Path(__file__).with_name("fixed_clock.c")
+    subprocess.run(["cc", "-shared", "-fPIC", source, "-o", library], check=True)
+    assert [start_at(second) for second in (-5, 2, 35, 54, 55)] == [0, None, None, None, 60]
 
 
 def test_a_job_is_reset_beside_a_live_leader(anywhere, tmp_path):

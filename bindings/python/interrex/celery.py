@@ -53,7 +53,8 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
     """The scheduler of a beat that sends only while it leads.
 
     Settings of the Celery application: ``interrex_url``, ``interrex_name``, ``interrex_scheduler``,
-    and every other option of `interrex.Election` with this prefix.
+    and every other option of `interrex.Election` with this prefix. A broker with
+    ``global_keyprefix`` requires ``interrex_name`` or ``interrex_namespace``.
     """
 
     def __init__(self, app: Any, lazy: bool = False, **kwargs: Any) -> None:
@@ -345,13 +346,15 @@ def _settings(app: Any) -> tuple[type, dict[str, Any]]:
         )
     if "name" not in given:
         given["name"] = f"{app.main or 'celery'}-beat"
-        if prefix := (app.conf.broker_transport_options or {}).get("global_keyprefix"):
-            LOGGER.warning(
-                "beat: global_keyprefix %r does not apply to the election %r. Deployments that "
-                "share its backend elect one beat between them: give each its own %sname",
-                prefix,
-                given["name"],
-                _PREFIX,
+        prefix = (app.conf.broker_transport_options or {}).get("global_keyprefix")
+        if prefix and not given.get("namespace"):
+            raise ConfigError(
+                f"global_keyprefix {prefix!r} does not apply to beat's election, so environments "
+                "that share its store would elect one beat between them, and the others would get "
+                f"no tasks: give each its own {_PREFIX}name or {_PREFIX}namespace. Only one "
+                f"environment may keep the present name, {given['name']!r}. In the others, stop "
+                "the running beats first, or both names will send",
+                "CONFIG",
             )
     given.setdefault("start_timeout", _START_TIMEOUT_S)
     if "url" in given:

@@ -28,8 +28,8 @@ class Beats:
             **settings,
         }
 
-    def make(self, ahead=timedelta(), file=None, **settings):
-        app = Celery(uuid.uuid4().hex, broker="memory://", set_as_current=True, fixups=[])
+    def make(self, ahead=timedelta(), file=None, main=None, **settings):
+        app = Celery(main or uuid.uuid4().hex, broker="memory://", set_as_current=True, fixups=[])
         app.conf.update({**self._settings, **settings})
         app.send_task = lambda task, *_, **__: self.sent.append((beat, task)) or RESULT
         app.now = lambda: Celery.now(app) + ahead

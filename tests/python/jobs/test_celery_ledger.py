@@ -12,7 +12,7 @@ from celery.schedules import crontab
 from conftest import LASTING, eventually, refused
 from kombu.exceptions import OperationalError
 
-from interrex import Election, celery
+from interrex import ConfigError, Election, celery
 from interrex._celery import ledger as _beat_ledger
 from interrex._celery import signals as _beat_signals
 
@@ -171,15 +171,21 @@ def test_a_signal_waits_for_a_task_that_is_recorded(beats, monkeypatch, broker_h
     assert records(beats.lead())["report"].outcome != ("done" if broker_hangs else "running")
 
 
-def test_a_key_prefix_needs_a_name(beats, caplog):
-    prefix = {"broker_transport_options": {"global_keyprefix": "staging:"}}
-    beats.make(**prefix)
+@pytest.mark.parametrize("unset", [{}, {"interrex_namespace": None}])
+def test_a_key_prefix_needs_a_name_or_a_namespace(beats, unset):
     del beats._settings["interrex_name"]
     beats.make()
-    assert "global_keyprefix" not in caplog.text
-    beats.make(**prefix)
-    assert "global_keyprefix 'staging:' does not apply" in caplog.text
-    assert "interrex_name" in caplog.text
+    with pytest.raises(ConfigError, match=r"'staging:'.*Only one .* name, '\w{32}-beat'"):
+        beats.make(broker_transport_options={"global_keyprefix": "staging:"}, **unset)
+
+
+@pytest.mark.parametrize("setting", ["interrex_name", "interrex_namespace"])
+def test_each_environment_with_a_key_prefix_sends_its_tasks(beats, name, setting):
+    del beats._settings["interrex_name"]
+    for stage in ("staging", "live"):
+        own = {"broker_transport_options": {"global_keyprefix": stage}, setting: f"{stage}-{name}"}
+        settle(beats.lead(main="shop", beat_schedule=overdue("report"), **own))
+    assert len({beat for beat, _ in beats.sent}) == 2
 
 
 BRIEF = {"interrex_heartbeat": 0.05, "interrex_timeout": 0.5}

@@ -249,7 +249,7 @@ def apscheduler(
     page = Printed("languages/apscheduler.md", "APScheduler", "python").swap(LOCAL, site.url)
     page.swap(*PYTHON_FAST)
     page.swap('lambda: print("in one process alone")', 'probe.job("JOB")')
-    page.swap("    defaults = ", "    probe.prepare()\n    defaults = ")
+    page.swap("    scheduler = ", "    probe.prepare()\n    scheduler = ")
     if option:  # beside a local job, whose id differs in each process and must move no leadership
         local = 'scheduler.add_job(int, "interval", id=f"cache-{election.id}", jobstore="own")'
         page.swap("), election)", f'), election, local=["cache-*"], {option})')
@@ -265,7 +265,7 @@ def apscheduler(
     if not shared:
         return _python("jobs.py", page.repeat(add, "JOB", site.jobs), "jobs")
     store = f'jobstores={{"default": probe.job_store({site.broker!r})}}'
-    page.swap("job_defaults=defaults", f"job_defaults=defaults, {store}")
+    page.swap("job_defaults=", f"{store}, job_defaults=")
     # Added after the start, a job that the store has already is refused at once, and left as it is.
     once = add.replace('probe.job("JOB")', "probe.scheduled").replace(
         "seconds=1", 'seconds=1, id="JOB", args=["JOB"], start_date="2020-01-01"'

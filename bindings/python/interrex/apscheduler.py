@@ -57,7 +57,7 @@ __all__ = ["gate"]
 
 Scheduler = TypeVar("Scheduler")
 
-# Well within the default misfire_grace_time, for a job that another member adds for right now.
+# Well within any misfire_grace_time, for a job that another member adds for right now.
 _LOOK_UP = timedelta(seconds=0.5)
 _SWEEP = timedelta(seconds=60)
 _KEEP_MS = 120_000  # a standby may still ask for a tick during its grace period
@@ -86,6 +86,10 @@ def gate(
     time_limit: float | Mapping[str, float] | None = None,
 ) -> Scheduler:
     """Let the jobs of a scheduler run only where this member leads; return the scheduler.
+
+    A ``misfire_grace_time`` of 1, which is APScheduler's default, counts as 60, so that a failover
+    or a deploy drops no run. Local jobs keep it, and so do one-off jobs that are added to the
+    memory store of a running scheduler.
 
     Parameters
     ----------
@@ -391,7 +395,8 @@ class _Gate:
         late_by = self._now.timestamp() - time.timestamp()
         run.due -= late_by
         is_on_time = late_by <= (job.misfire_grace_time or late_by)
-        run.may_be_own = is_on_time and self._policy.may_be_own(job)
+        run.is_strict = self._policy.may_be_own(job)
+        run.may_be_own = is_on_time and run.is_strict
         run.is_requested = run.may_be_own and self._policy.is_requested(job)
         if run.may_be_own and not (run.is_at_start or self._policy.may_be_reloaded(job)):
             run.has_fallback, run.once = True, replace(once, grace=once.grace + EXTRA_GRACE_S)

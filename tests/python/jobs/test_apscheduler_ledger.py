@@ -181,9 +181,9 @@ def test_run_times_that_pile_up(member, name, shared, coalesce, caplog):
 
 @stores
 def test_a_run_that_a_failover_delays_can_misfire(member, name, shared):
-    one = leading(member(shared, misfire_grace_time=1))
+    one = leading(member(shared, misfire_grace_time=2))
     with nobody_working(name, one):
-        one.scheduler.add_job(nothing, "date", run_date=(due := soon(-8)), id="report")
+        one.scheduler.add_job(nothing, "date", run_date=(due := soon(-18)), id="report")
         let_pass(3)
     eventually(lambda: one.times(events.EVENT_JOB_MISSED) == [due])
     eventually(lambda: one.records()["apscheduler:report"].outcome == "failed")
@@ -192,9 +192,9 @@ def test_a_run_that_a_failover_delays_can_misfire(member, name, shared):
 
 
 def test_a_standby_that_is_early_in_the_interval_does_not_misfire(member, name):
-    one = leading(member(misfire_grace_time=1))
+    one = leading(member(misfire_grace_time=2))
     with nobody_working(name, one):
-        own_start = {"start_date": START.replace(microsecond=1), "next_run_time": soon(-20)}
+        own_start = {"start_date": START.replace(microsecond=1), "next_run_time": soon(-30)}
         job = one.scheduler.add_job(nothing, "interval", weeks=1000, **own_start)
         eventually(lambda: one.scheduler.get_job(job.id).next_run_time > soon())
     eventually(one.times)

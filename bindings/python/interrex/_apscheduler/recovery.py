@@ -7,12 +7,12 @@ import contextlib
 import functools
 from collections.abc import Callable, Container, Iterator
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from apscheduler.triggers.date import DateTrigger
 
-from interrex._apscheduler.run import Run
+from interrex._apscheduler.run import GRACE_S, Run
 from interrex._apscheduler.runs import Runs
 from interrex._apscheduler.ticks import Ticks
 from interrex._apscheduler.triggers import from_ms, last_missed, times_between
@@ -96,12 +96,17 @@ class Recovery:
     def _times_of(self, job: Any, owed: Owed) -> list[datetime]:
         """Return the owed run times that APScheduler's own options for a late run allow."""
         now, own = datetime.now(UTC), self._runs.next_time(job)
-        since = max(from_ms(owed.since), self._runs.misfire_limit(job, now))
+        limit = self._runs.misfire_limit(job, now)
+        since = max(from_ms(owed.since), limit)
         times = times_between(job.trigger, owed.next, since, min(from_ms(owed.until), own))
-        if not times and own > now and self._ticks.policy.catches_up(job, shared=False):
+        if not times and own > now:
             record = self._runs.record_of(self._ticks.name_of(job, shared=False))
             missed = record and last_missed(job.trigger, record, owed.next, now)
-            return [missed] if missed else []
+            if missed and self._ticks.policy.catches_up(job, shared=False):
+                return [missed]
+            # A long misfire_grace_time does not ask for that: in memory, it ends with its process.
+            is_recent = missed and missed >= max(limit, now - timedelta(seconds=GRACE_S))
+            return [missed] if missed and is_recent else []
         return times if not job.coalesce else times[-1:] if own > now else []
 
     def _run_of(self, job: Any, time: datetime, shared: bool) -> Run:

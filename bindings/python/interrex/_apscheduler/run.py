@@ -14,6 +14,14 @@ from interrex._jobs.once import Call, Once
 from interrex._member.requests import Pending
 
 _WITHOUT_LEDGER = ("UNSUPPORTED", "FULL", "FOREIGN")  # the leader runs the job all the same
+_DEFAULT_GRACE_S = 1  # APScheduler's, which is shorter than a failover or a deploy
+GRACE_S = 60.0
+
+
+def grace_of(job: Any) -> float | None:
+    """Return how late a gated job may start. The job stays as it is, since a store may keep it."""
+    grace: float | None = job.misfire_grace_time
+    return GRACE_S if grace == _DEFAULT_GRACE_S else grace
 
 
 class JobView:
@@ -22,11 +30,9 @@ class JobView:
     misfire_grace_time: float | None
     max_instances = sys.maxsize  # the gate has applied it; an executor would count abandoned runs
 
-    def __init__(self, job: Any, func: Callable[..., Any], lag: float = 0.0) -> None:
+    def __init__(self, job: Any, func: Callable[..., Any]) -> None:
         self._job = job
         self.func = func
-        if lag and job.misfire_grace_time is not None:
-            self.misfire_grace_time = job.misfire_grace_time + lag
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._job, name)
@@ -48,6 +54,7 @@ class Run:
     is_recovered: bool = False  # it is owed by the ledger, and no job store has it
     is_at_start: bool = False
     catches_up: bool = False
+    is_strict: bool = False  # after its job's own `misfire_grace_time`, a fallback may have run it
     may_be_own: bool = False  # a one-off job that the other members may lack
     is_requested: bool = False  # they surely lack it, so no run of theirs stands for it
     has_fallback: bool = False  # it runs here if the leader lacks it
@@ -77,6 +84,10 @@ class Run:
     @property
     def is_unrecorded(self) -> bool:
         return self.error is not None and self.error.code in _WITHOUT_LEDGER
+
+    @property
+    def grace(self) -> float | None:
+        return self.job.misfire_grace_time if self.is_strict else grace_of(self.job)
 
     @property
     def may_misfire(self) -> bool:

@@ -27,7 +27,7 @@ from interrex._apscheduler.fallback import Fallback, Verdict
 from interrex._apscheduler.left_out import LeftOut
 from interrex._apscheduler.pools import Pools
 from interrex._apscheduler.reporting import reporting
-from interrex._apscheduler.run import JobView, Run
+from interrex._apscheduler.run import JobView, Run, grace_of
 from interrex._calls.run_now import RunRequest
 from interrex._common import db_connections
 from interrex._common.background import LOGGER, Guard, spawn
@@ -96,7 +96,7 @@ class Runs:
 
     def misfire_limit(self, job: Any, time: datetime) -> datetime:
         """Return the earliest run time that may still start."""
-        if (grace := job.misfire_grace_time) is None:
+        if (grace := grace_of(job)) is None:
             return datetime.fromtimestamp(0, UTC)
         return time - timedelta(seconds=grace + self._grace_extension(grace))
 
@@ -363,10 +363,11 @@ class Runs:
                 self._left_out.refused(run, self.record_of(run.once.job))
             return False
         self._catching_up.started(run.job.id, run.time, run.due, is_late=run.is_late)
-        waited = self._grace_extension((run.job.misfire_grace_time or 0) + run.lag)
-        job = JobView(run.job, func, run.lag + waited)
-        if not run.may_misfire:
-            job.misfire_grace_time = None
+        job = JobView(run.job, func)
+        job.misfire_grace_time = None
+        if run.may_misfire and run.grace is not None:
+            grace = run.grace + run.lag
+            job.misfire_grace_time = grace + self._grace_extension(grace)
         run.submit(job, [run.time])
         return True
 

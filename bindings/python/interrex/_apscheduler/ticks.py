@@ -14,14 +14,13 @@ from apscheduler.triggers.date import DateTrigger
 from apscheduler.triggers.interval import IntervalTrigger
 
 from interrex._apscheduler.policy import PREFIX, RANDOM_ID, Policy
+from interrex._apscheduler.run import GRACE_S
 from interrex._apscheduler.triggers import text_of
 from interrex._jobs.once import Once, fit
 from interrex._jobs.schedule_text import ADDRESS
 from interrex._once import JobRecord, Mode, Overlap
 
 SAME_START_S = 60  # processes that start within this time share one run at start
-
-_GRACE_S = 60.0
 
 
 def to_ms(moment: datetime) -> int:
@@ -129,11 +128,11 @@ class Ticks:
 
     def declaration(self, job: Any, *, shared: bool) -> Once:
         once = self._options(job, self.name_of(job, shared=shared), 0)
-        catch_up = not shared and self.policy.catches_up(job, shared=shared)
-        return replace(once, mode=Mode.SCHEDULE, catch_up=catch_up)
+        # Otherwise the core says nothing of a downtime. `Recovery` decides how late is too late.
+        return replace(once, mode=Mode.SCHEDULE, catch_up=not shared)
 
     def _options(self, job: Any, name: str, lag_ms: int) -> Once:
-        grace = max(job.misfire_grace_time or 0, _GRACE_S) + lag_ms / 1000
+        grace = max(job.misfire_grace_time or 0, GRACE_S) + lag_ms / 1000
         rest: dict[str, Any] = {**self.policy.limits(job), "retry": self.policy.retries(job)}
         if job.max_instances == 1:
             rest["overlap"] = Overlap.PREFER_SKIP

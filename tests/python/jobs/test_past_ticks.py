@@ -9,7 +9,8 @@ import pytest
 from conftest import LASTING, eventually
 
 from interrex import ConfigError, Election, JobRecord, aio
-from interrex._jobs import every, reminder
+from interrex._common import wrappers
+from interrex._jobs import reminder
 
 YEAR_S = 365 * 86_400
 
@@ -48,7 +49,7 @@ def test_a_missing_start_is_reported(kind, name, caplog, monkeypatch):
 
 
 def test_a_function_that_blocks_the_loop_is_reported_once(name, caplog, monkeypatch):
-    monkeypatch.setattr(every, "_BLOCKING_S", 0)
+    monkeypatch.setattr(wrappers, "_BLOCKING_S", 0)
 
     async def main():
         runs = asyncio.Queue()

@@ -120,7 +120,7 @@ class BaseElection(HostCalls):
             handle.begin_idle()
         self._where = _interrex.shown(place or _options.inherited_url())
         self._namespace: str | None = given["namespace"]
-        self._may_create = given["create_table"] is not False
+        self._may_create = given.get("create_table") is not False
         self._observes = given["candidate"] is False or given["hidden"] is True
         self._conversation = Conversation(name, handle, options.get("meta", "").encode())
         self._life = Life(name, handle, self._conversation)

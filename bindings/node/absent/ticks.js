@@ -80,7 +80,8 @@ class Ticks {
 
   /** A warning, once per job, if it has limits that only the core applies. @param {Request} request */
   warningFor({ job, attempts, timeLimit }) {
-    if (!job || !(attempts || timeLimit) || this.#warned.has(job)) return null;
+    const hasLimit = attempts || (timeLimit && timeLimit < Number.MAX_SAFE_INTEGER);
+    if (!job || !hasLimit || this.#warned.has(job)) return null;
     this.#warned.add(job);
     const story = `job "${job}": attempts only means retry, and timeLimit has no effect, ${NO_ADDON}`;
     return new InterrexError(story, 'UNSUPPORTED');

@@ -5,6 +5,8 @@ from __future__ import annotations
 import enum
 from typing import Any, Literal, NamedTuple
 
+MS_MAX = 2**53 - 1  # also stands for an infinite time
+
 
 class Mode(enum.IntEnum):
     """As irx_once_mode."""

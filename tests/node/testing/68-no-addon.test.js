@@ -103,6 +103,21 @@ it('the runs of a job with retry or attempts do not overlap', async (t) => {
   assert.deepEqual(await inProject(t, 'retry.mjs', program), Array(2).fill('+1 -1 +2 -2 +3 -3'));
 });
 
+it('by default, ticks wait for a slow run, and an infinite time limit gets no warning', async (t) => {
+  const program = `
+    import { setTimeout as sleep } from 'node:timers/promises';
+    import { TestElection } from 'interrex/testing';
+    const election = new TestElection().on('warning', ({ message }) => console.log(message));
+    await election.elect();
+    const steps = [];
+    const run = async ({ tick }) => (steps.push(tick), await sleep(120), steps.push(tick));
+    election.every('job', 50, run, { retry: false, timeLimit: Infinity });
+    while (steps.length < 6) await sleep(10);
+    console.log(steps.slice(0, 6).map((tick) => tick - steps[0]).join(' '));
+    await election.stop();`;
+  assert.deepEqual(await inProject(t, 'defaults.mjs', program), ['0 0 50 50 100 100']);
+});
+
 it('a test election says that it cannot limit or abort a job', async (t) => {
   const program = `
     import { TestElection } from 'interrex/testing';

@@ -117,6 +117,24 @@ def test_the_runs_of_a_job_with_retry_do_not_overlap(bare):
     assert output(code, bare) == ["begin 1", "end 1", "begin 2", "end 2"]
 
 
+def test_ticks_wait_for_a_slow_run_and_an_infinite_time_limit_gets_no_warning(bare):
+    code = """if True:
+        import logging, math, queue, sys, time, interrex.testing
+        logging.basicConfig(stream=sys.stdout)
+        steps = queue.SimpleQueue()
+        def run(it):
+            steps.put(it.tick)
+            time.sleep(0.12)
+            steps.put(it.tick)
+        with interrex.testing.TestElection() as election:
+            election.elect()
+            election.every("job", 0.05, run, retry=False, time_limit=math.inf)
+            ticks = [steps.get(timeout=20) for _ in range(6)]
+        print(*(tick - ticks[0] for tick in ticks))
+        """
+    assert output(code, bare) == ["0 0 50 50 100 100"]
+
+
 def test_each_test_election_fences_a_mock_queue_with_it_and_without(bare):
     code = """if True:
         import asyncio, unittest.mock

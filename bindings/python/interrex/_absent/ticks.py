@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import Any, Protocol
 
 from interrex._errors import error_for
-from interrex._once import Mode, Outcome, Overlap
+from interrex._once import MS_MAX, Mode, Outcome, Overlap
 from interrex._types import RawError, RawToken
 
 Settle = Callable[[int, RawToken | None, int, RawError | None], None]  # ticket, token, attempt
@@ -79,7 +79,7 @@ class Ticks:
 
     def warning_for(self, asked: Tick) -> RawError | None:
         """Return a warning, once per job, if it has limits that only the core applies."""
-        has_limit = asked.attempt_limit or asked.time_limit_ms
+        has_limit = asked.attempt_limit or 0 < asked.time_limit_ms < MS_MAX
         if not (asked.job and has_limit) or asked.job in self._warned:
             return None
         self._warned.add(asked.job)

@@ -9,7 +9,7 @@ import inspect
 import threading
 from collections.abc import Awaitable, Callable
 from datetime import timedelta, tzinfo
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, Unpack, overload
 
 from interrex._common.background import LOGGER, Guard, spawn
 from interrex._common.wrappers import awaited, report_blocking
@@ -30,6 +30,18 @@ from interrex._once_calls import JobRun
 if TYPE_CHECKING:  # asyncio is loaded by those who use it
     from interrex._member import lead_aio
     from interrex._member.tasks import Tasks
+
+
+class _Options(TypedDict, total=False):
+    """The other keywords of `every`, whose overloads require ``retry`` or ``attempts``."""
+
+    overlap: Literal["allow", "skip", "wait"] | None
+    catch_up: bool | None
+    grace: float | timedelta
+    jitter: float | timedelta
+    retry_delay: float | timedelta
+    time_limit: float | timedelta | None
+    time_zone: str | tzinfo | None
 
 
 def _seconds(value: float | timedelta) -> float:
@@ -153,6 +165,28 @@ class ThreadPeriods(ThreadJobs):
     _periods: Periods
     _stalls_without_calls: bool
 
+    @overload
+    def every(
+        self,
+        job: str,
+        period: float | timedelta | str,
+        fn: Callable[[JobRun[Leadership]], object],
+        *,
+        retry: bool,
+        attempts: None = None,
+        **options: Unpack[_Options],
+    ) -> PeriodicJob: ...
+    @overload
+    def every(
+        self,
+        job: str,
+        period: float | timedelta | str,
+        fn: Callable[[JobRun[Leadership]], object],
+        *,
+        attempts: int,
+        retry: Literal[True] | None = None,
+        **options: Unpack[_Options],
+    ) -> PeriodicJob: ...
     def every(
         self,
         job: str,
@@ -242,6 +276,28 @@ class TaskPeriods(TaskJobs):
 
     _periods: Periods
 
+    @overload
+    def every(
+        self,
+        job: str,
+        period: float | timedelta | str,
+        fn: Callable[[JobRun[lead_aio.Leadership]], Awaitable[object]],
+        *,
+        retry: bool,
+        attempts: None = None,
+        **options: Unpack[_Options],
+    ) -> PeriodicJob: ...
+    @overload
+    def every(
+        self,
+        job: str,
+        period: float | timedelta | str,
+        fn: Callable[[JobRun[lead_aio.Leadership]], Awaitable[object]],
+        *,
+        attempts: int,
+        retry: Literal[True] | None = None,
+        **options: Unpack[_Options],
+    ) -> PeriodicJob: ...
     def every(
         self,
         job: str,

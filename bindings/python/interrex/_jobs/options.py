@@ -13,9 +13,8 @@ from datetime import timedelta
 from typing import Any, Self
 
 from interrex._common.option_values import checked_number
-from interrex._once import Overlap
+from interrex._once import MS_MAX, Overlap
 
-_MS_MAX = 2**53 - 1
 _ATTEMPTS_MAX = 1_000_000  # IRX_ATTEMPTS_MAX
 DELAY_NEEDS_ATTEMPTS = "retry_delay has no effect without attempts: set both"
 
@@ -23,7 +22,7 @@ DELAY_NEEDS_ATTEMPTS = "retry_delay has no effect without attempts: set both"
 def _ms(name: str, time: float | timedelta) -> int:
     seconds = time.total_seconds() if isinstance(time, timedelta) else time
     rule = f"{name} is {time!r}: it must be a number of seconds above 0"
-    return math.ceil(min(checked_number(seconds, lambda it: it > 0, rule) * 1000, _MS_MAX))
+    return math.ceil(min(checked_number(seconds, lambda it: it > 0, rule) * 1000, MS_MAX))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -76,7 +75,7 @@ class JobOptions:
 
     @property
     def grace_ms(self) -> int:
-        return math.ceil(min(self.grace * 1000, _MS_MAX))
+        return math.ceil(min(self.grace * 1000, MS_MAX))
 
 
 def job_options(arguments: Mapping[str, Any]) -> dict[str, Any]:

@@ -133,6 +133,10 @@ async def ticks(blocking: Election, awaited: aio.Election) -> None:
 
     assert_type(blocking.run_once("report", 1, report, retry=True), interrex.Ran[str] | None)
     assert_type(await awaited.run_once("count", 1, count, next=2), interrex.Ran[int] | None)
+    assert_type(blocking.every("report", 60, report, retry=False), interrex.PeriodicJob)
+    blocking.every("report", "0 3 * * *", report, attempts=3, retry=True, time_zone="UTC")
+    awaited.every("count", 60, count, retry=True, overlap="skip").stop()
+    awaited.every("count", 60, count, attempts=3, time_limit=float("inf"))
     assert_type(blocking.jobs(), list[interrex.JobRecord])
     assert_type((await awaited.jobs())[0].duration, float | None)
     blocking.reset_job("report")

@@ -1,6 +1,6 @@
 """Mistakes that a type checker finds; each line that ends in ``error`` is one."""
 
-from interrex import Election, schema
+from interrex import Election, aio, schema
 
 Election()  # error
 Election("x", url=None)  # error
@@ -24,6 +24,9 @@ election.publish("x", 1, 2)  # error
 election.value = 1  # error
 election.meta = 1  # error
 print(election.publish("x") == 1)  # error
+election.every("report", 60, print)  # error
+election.every("report", 60, print, attempts=3, retry=False)  # error
+election.every("report", 60, print, retry=True, overlap="queue")  # error
 election.run_once("report", 1.5, print)  # error
 election.run_once("report", 1, lambda: 1)  # error
 election.run_once("report", 1, print, grace="60")  # error
@@ -37,3 +40,10 @@ def job(number: int) -> None:
 
 
 job("one")  # error
+
+
+async def count(run: object) -> None: ...
+
+
+aio.Election("x").every("count", 60, count, catch_up=True)  # error
+aio.Election("x").every("count", 60, count, attempts=3, retry=False)  # error

@@ -10,6 +10,7 @@ from .releases import ROOT
 from .stores import STORES, Redis
 
 REPLICAS = 2
+JOBS = ("report", "repeated", "unrepeated")
 
 
 class Shop:
@@ -57,8 +58,7 @@ class Shop:
         return {
             "producer": self._queue("rows"),
             "feed": self._queue("events"),
-            "job begun": self._list("begun"),
-            "job": self._list("reports"),
+            **{key: self._list(key) for job in JOBS for key in (job, f"{job} begun")},
             "lock": self._list("counts"),
         }
 
@@ -105,5 +105,7 @@ def test_an_upgrade_and_a_rollback_lose_and_double_nothing(old_tree, backend, st
 
     done = {kind: [it["n"] for it in items] for kind, items in shop.work().items()}
     assert done["producer"] == done["feed"] == list(range(shop.written))
-    assert done["job begun"] == done["job"] == list(range(done["job"][0], done["job"][-1] + 1))
+    for job in JOBS:
+        ticks = list(range(min(done[job]), max(done[job]) + 1))
+        assert done[f"{job} begun"] == done[job] == ticks, job
     assert done["lock"] == list(range(len(done["lock"])))

@@ -19,7 +19,13 @@ let finished;
 class Jobs {}
 function job(name, rule, value, options = {}) {
   const descriptor = { value, configurable: true, writable: true };
-  const decorate = LeaderCron(rule, { name, catchUp: true, timeZone: 'UTC', ...options });
+  const decorate = LeaderCron(rule, {
+    name,
+    retry: false,
+    catchUp: true,
+    timeZone: 'UTC',
+    ...options,
+  });
   decorate(Jobs.prototype, name, descriptor);
   Object.defineProperty(Jobs.prototype, name, descriptor);
 }

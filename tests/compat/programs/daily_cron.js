@@ -31,7 +31,13 @@ let finished;
 class Jobs {}
 function job(name, value, options = {}) {
   const descriptor = { value, configurable: true, writable: true };
-  const decorate = LeaderCron('0 0 * * *', { name, catchUp, timeZone: 'UTC', ...options });
+  const decorate = LeaderCron('0 0 * * *', {
+    name,
+    retry: false,
+    catchUp,
+    timeZone: 'UTC',
+    ...options,
+  });
   decorate(Jobs.prototype, name, descriptor);
   Object.defineProperty(Jobs.prototype, name, descriptor);
 }

@@ -31,7 +31,7 @@ Module({ imports, providers: [Prices, LeaderScheduler] })(App);
 async function main() {
   const app = await NestFactory.createApplicationContext(App, { logger: false });
   const { election } = app.get(LeaderElectionService);
-  app.get(LeaderScheduler).add('report', '0 0 29 2 *', () => {});
+  app.get(LeaderScheduler).add('report', '0 0 29 2 *', () => {}, { timeZone: 'UTC', retry: false });
   election.handle('echo', (payload) => [label, payload]);
   await election.whenCaughtUp();
   let release;

@@ -1,5 +1,5 @@
 'use strict';
-// A service with a producer, a job, a feed and a lock: shop.js CHECKOUT LABEL ELECTION_URL REDIS_URL.
+// A service with a producer, jobs, a feed and a lock: shop.js CHECKOUT LABEL ELECTION_URL REDIS_URL.
 // No work is safe to repeat, so the lists and queues in Redis show whatever a deploy loses or doubles.
 const assert = require('node:assert/strict');
 const { realpathSync } = require('node:fs');
@@ -17,6 +17,12 @@ const { redisStream } = load('interrex/sources');
 const { Redis } = load('ioredis');
 
 const PERIOD = 500;
+/** Each job's options before and after the upgrade. */
+const JOBS = {
+  report: [{ retry: true, overlap: 'wait' }, { retry: true }],
+  repeated: [{}, { retry: true }],
+  unrepeated: [{}, { retry: false }],
+};
 // Each release's default profile, with a lease that a busy machine can keep.
 const election = new Election({ name: 'shop', url, label, links: 'off', timeout: 10_000 });
 const redis = new Redis(redisUrl);
@@ -35,10 +41,10 @@ async function produce(queue, { draining }) {
   }
 }
 
-async function report({ tick }) {
-  await record('begun', tick / PERIOD);
+async function report(job, { tick }) {
+  await record(`${job} begun`, tick / PERIOD);
   await sleep(PERIOD / 2);
-  await record('reports', tick / PERIOD);
+  await record(job, tick / PERIOD);
 }
 
 async function count() {
@@ -59,7 +65,8 @@ async function main() {
   const toJobs = ({ fields }) => [{ name: 'event', data: { n: Number(fields.n), by: label } }];
   const events = redisStream(redis, { key: 'events' }, toJobs);
   feedQueue(queueOf('events'), election, { name: 'events' }, events);
-  election.every('report', PERIOD, report, { retry: true, overlap: 'wait' });
+  for (const [job, [before, after]] of Object.entries(JOBS))
+    election.every(job, PERIOD, (run) => report(job, run), label === 'upgraded' ? after : before);
   election.on('elected', () => election.tryLead((leadership) => produce(rows, leadership)));
   await election.start();
   const counting = countUntilStopped();

@@ -9,7 +9,7 @@ import re
 import subprocess
 
 import pytest
-from pages import PRODUCTION, ROOT, blocks_of
+from pages import PRODUCTION, ROOT
 from test_pages_reference import rows
 
 from interrex import Election, aio
@@ -18,83 +18,56 @@ GUIDE = "docs/guides/jobs.md"
 EFFECTS = json.loads((ROOT / "tests/effects/jobs.json").read_text("utf-8"))
 EVENTS = rows("guides/jobs.md", "What happens to my job?")
 OPTIONS = rows("guides/jobs.md", "Options")
-SHORTENED = {"grace", "retryDelay", "timeLimit"}  # a row cannot wait for the real times
+# What it means to leave out an option whose default in Python is None. The effects show that.
+UNSET = {
+    "retry": "required",
+    "attempts": "none",
+    "time_limit": "a day, if the run holds up a tick",
+    "overlap": "'wait'",
+    "catch_up": "as retry",
+    "time_zone": "UTC, but required in NestJS",
+}
 
 # For each event, its two cells. Each sentence has the rows that prove it, with their runs.
 CLAIMS = {
     "A deploy stops the leader, and the run needs more than another {drainLimit:g} s.": (
         {
             "The run is aborted, and is not repeated.": {
-                "Without options, a run that a deploy aborts": "0 on a, aborted",
+                "Without retry, a run that a deploy aborts": "0 on a, aborted",
             },
         },
         {
             "The run is aborted, and the next leader repeats it at once.": {
-                "recommended options, a run that a deploy": "0 on a, aborted; 0 on b, attempt 2",
+                "With retry, the next leader repeats": "0 on a, aborted; 0 on b, attempt 2",
             },
         },
     ),
     "The leader crashes during a run.": (
-        {"The run is not repeated.": {"Without options, a run that a crash": "0 on a, crashed"}},
+        {"The run is not repeated.": {"Without retry, a run that a crash": "0 on a, crashed"}},
         {
             "The next leader repeats the run after the failover.": {
-                "recommended options, a run that a crash": "0 on a, crashed; 0 on b, attempt 2",
+                "With retry, a run that a crash": "0 on a, crashed; 0 on b, attempt 2",
             },
         },
     ),
     "All instances are shut down when the job is due.": (
         {
-            "The latest tick runs if it is at most {grace:g} s late.": {
-                "a tick runs after a short downtime": "0 on b",
+            "Each tick runs if it is at most {grace:g} s late.": {
+                "By default, every tick of a downtime": "0 on a; 4 on b; 8 on b",
                 "has no leader within grace is missed": "",
             },
-            "Earlier ticks are missed.": {"only the latest tick of a downtime": "0 on a; 8 on b"},
         },
         {
             "The latest tick runs, however late it is.": {
-                "recommended options, a tick runs after a downtime": "0 on b",
+                "With retry, a tick runs after a downtime": "0 on b",
             },
             "Earlier ticks run if they are at most {grace:g} s late.": {
-                "every tick of a downtime within grace": "0 on a; 4 on b; 8 on b",
-                "only the latest tick from beyond grace": "0 on a; 12 on b",
-            },
-        },
-    ),
-    "The function throws.": (
-        {"The run fails, and is not repeated.": {"a tick that throws is over": "0 on a, throws"}},
-        {
-            "The run is first repeated after {retryDelay:g} s.": {
-                "recommended options, an error": "0 on a, throws; 0 on b, attempt 2",
-            },
-            "The tick fails after {attempts} attempts.": {
-                "fails once they are used up": "0 on a, throws; 0 on a, attempt 2, throws",
-            },
-        },
-    ),
-    "The function hangs.": (
-        {
-            "The run continues, and the next tick starts beside it.": {
-                "Without options, a run that hangs": "0 on a, running; 4 on a, overlapping",
-            },
-        },
-        {
-            "The run is aborted after {timeLimit:g} minutes, and is repeated.": {
-                "recommended options, a run that hangs": "0 on a, aborted; 0 on a, attempt 2",
+                "With retry, every tick of a downtime": "0 on a; 4 on b; 8 on b",
+                "With retry, only the latest tick from": "0 on a; 12 on b",
             },
         },
     ),
 }
-
-
-def printed_options(page: str) -> dict[str, object]:
-    """The options of the first Nest job on a page, without its name and time zone."""
-    text = next(block.text for block in blocks_of(page) if block.language == "ts")
-    text = text.partition("@Module(")[0]  # a module has options of its own
-    return {
-        name: json.loads(value.replace("'", '"').replace("_", ""))
-        for name, value in re.findall(r"(?m)^ +(\w+): ([\w']+),$", text)
-        if name not in ("name", "timeZone")
-    }
 
 
 def effect(words: str) -> dict:
@@ -125,29 +98,20 @@ def node() -> dict:
     return json.loads(subprocess.check_output(["node", "-p", program], cwd=ROOT, timeout=60))
 
 
-def test_the_recommended_options_are_those_of_the_production_page_and_the_effects() -> None:
-    row = effect("recommended options, a run that a deploy")
-    assert printed_options(GUIDE) == printed_options(PRODUCTION) == options_of(row)
-
-
-def test_python_gets_the_same_recommended_options() -> None:
-    (text,) = re.findall(r"`recommended = (dict\(.*\))`", (ROOT / GUIDE).read_text())
-    assert eval(text) == {
-        re.sub("([A-Z])", r"_\1", name).lower(): value / 1000 if name in SHORTENED else value
-        for name, value in printed_options(GUIDE).items()
-    }
+def test_the_first_job_is_that_of_the_production_page() -> None:
+    guide, production = (
+        re.findall(r"@LeaderCron\(.*", (ROOT / page).read_text("utf-8"))[0]
+        for page in (GUIDE, PRODUCTION)
+    )
+    assert guide == production
 
 
 def test_the_table_of_events_makes_these_claims(node: dict) -> None:
-    recommended = printed_options(GUIDE)
     # 31-pages.test.js checks the defaults on that page.
     election = {row[0]: row[4] for row in rows("reference/options.md", "All options")}
     values = {
         "drainLimit": float(election["drainLimit"].removesuffix(" s")),
         "grace": node["defaults"]["grace"] / 1000,
-        "attempts": recommended["attempts"],
-        "retryDelay": recommended["retryDelay"] / 1000,
-        "timeLimit": recommended["timeLimit"] / 60_000,
     }
     expected = [[event, *map(" ".join, cells)] for event, cells in CLAIMS.items()]
     assert [[cell.format(**values) for cell in row] for row in expected] == EVENTS
@@ -155,22 +119,22 @@ def test_the_table_of_events_makes_these_claims(node: dict) -> None:
 
 @pytest.mark.parametrize("event", CLAIMS)
 def test_the_effects_prove_the_claims(event: str) -> None:
-    for cell, options in zip(CLAIMS[event], ({}, printed_options(GUIDE)), strict=True):
+    for cell, retry in zip(CLAIMS[event], (False, True), strict=True):
         proofs = [(effect(words), runs) for it in cell.values() for words, runs in it.items()]
-        # The first row has all the options of its column. The others may show only some.
-        assert without(options_of(proofs[0][0]), SHORTENED) == without(options, SHORTENED)
         for row, runs in proofs:
-            assert options_of(row).keys() <= {*options, "grace"}
+            # A row cannot wait for the real grace.
+            assert {"retry": False} | without(options_of(row), {"grace"}) == {"retry": retry}
             assert "; ".join(row["runs"]).replace("report ", "") == runs
 
 
 @pytest.mark.parametrize("kind", [Election, aio.Election], ids=["threads", "asyncio"])
 def test_the_options_and_defaults_are_those_of_python(kind: type) -> None:
     parameters = inspect.signature(kind.every).parameters.values()
-    defined = {it.name: shown(it.default) for it in parameters if it.kind is it.KEYWORD_ONLY}
-    assert defined["time_zone"] == "none"
-    defined["time_zone"] = "UTC, but the host's zone in NestJS"
-    assert {python: default for _, python, default, _ in OPTIONS} == defined
+    defined = {it.name: it.default for it in parameters if it.kind is it.KEYWORD_ONLY}
+    assert {python: default for _, python, default, _ in OPTIONS} == {
+        name: UNSET[name] if default is None else shown(default)
+        for name, default in defined.items()
+    }
     for name, python, *_ in OPTIONS:
         assert re.sub("([A-Z])", r"_\1", name).lower() == python
 
@@ -178,18 +142,11 @@ def test_the_options_and_defaults_are_those_of_python(kind: type) -> None:
 def test_the_options_and_defaults_are_those_of_node(node: dict) -> None:
     # The core supplies these two. This row shows when a second attempt starts by default.
     _, delay = effect("is repeated until it succeeds")["notBefore"]
-    of_core = {"grace": node["defaults"]["grace"], "retryDelay": delay * 1000}
-
-    def default_of(name: str, option: dict) -> object:
-        value = option.get("default", of_core.get(name))
-        if option["type"] == "boolean":
-            return bool(value)
-        return value / 1000 if "unit" in option and value is not None else value
-
     listed = {name: default for name, _, default, _ in OPTIONS}
-    defined = {name: shown(default_of(name, option)) for name, option in node["options"].items()}
+    assert listed["retryDelay"] == shown(float(delay))
+    assert listed["grace"] == shown(node["defaults"]["grace"] / 1000)
     assert sorted(listed) == sorted(EFFECTS["options"]["every"])
-    assert without(listed, {"timeZone"}) == defined
+    assert listed.keys() - {"timeZone"} == node["options"].keys()
 
 
 def test_the_other_options_are_those_of_the_nest_decorators() -> None:

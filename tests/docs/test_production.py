@@ -42,20 +42,16 @@ import { BillingModule } from './billing.module.js';
 (await NestFactory.createApplicationContext(BillingModule)).enableShutdownHooks();
 """
 
-# The job is due soon, and its first three attempts hang. Its time limit outlasts a drain.
+# The job is due soon, and its first two attempts hang.
 NODE_FAULTS = {
-    "setTimeout(100,": "setTimeout(attempt < 4 ? 600_000 : 0,",
-    "retryDelay: 60_000": "retryDelay: 100",
-    "timeLimit: 3_600_000": "timeLimit: 12_000",
+    "setTimeout(100,": "setTimeout(attempt < 3 ? 600_000 : 0,",
     "successor:": "links: 'off', successor:",
 }
 FAULTS = {
     "NestJS": {**NODE_FAULTS, "0 3 * * *": "*/5 * * * * *"},
     "Node.js": {**NODE_FAULTS, "0 3 * * *": "*/5 * * * * *"},
     "FastAPI": {
-        "sleep(0.1)": "sleep(600 if run.attempt < 4 else 0)",
-        "retry_delay=60": "retry_delay=0.1",
-        "time_limit=3600": "time_limit=12",
+        "sleep(0.1)": "sleep(600 if run.attempt < 3 else 0)",
         "successor=": 'links="off", successor=',
         "0 3 * * *": "*/5 * * * * *",
     },
@@ -74,13 +70,13 @@ SMALL_QUEUE = {
 BACKLOGS = {
     "Node.js": {
         "setTimeout(100,": "setTimeout(process.env.HANGS ? 600_000 : 0,",
-        "attempts: 3": "attempts: 3, grace: 2000",
+        "retry: true": "retry: true, grace: 2000",
         "successor:": "links: 'off', successor:",
         "0 3 * * *": "* * * * * *",
     },
     "FastAPI": {
         "sleep(0.1)": 'sleep(600 if "HANGS" in os.environ else 0)',
-        "attempts=3": "attempts=3, grace=2",
+        "retry=True": "retry=True, grace=2",
         "successor=": 'links="off", successor=',
         "0 3 * * *": "* * * * * *",
     },
@@ -107,7 +103,7 @@ election.every("""
 }
 RETRY_DELAY = {
     "await setTimeout(100,": "if (process.env.THROWS) throw new Error('no'); await setTimeout(0,",
-    "retryDelay: 60_000": "retryDelay: 30_000",
+    "retry: true": "attempts: 3, retryDelay: 30_000",
     "successor:": "links: 'off', successor:",
     "0 3 * * *": "*/2 * * * * *",
 }
@@ -121,6 +117,13 @@ CELERY_FAULTS = {
     "default_retry_delay=60": "default_retry_delay=1",
     'timezone="UTC"': "worker_concurrency=1",
 }
+
+
+def with_time(section, option, seconds):
+    """The edit that gives a block's job one more option."""
+    if section == "FastAPI":
+        return {"retry=True": f"retry=True, {re.sub('(?=[A-Z])', '_', option).lower()}={seconds}"}
+    return {"retry: true": f"retry: true, {option}: {1000 * seconds}"}
 
 
 class Deployment(contextlib.ExitStack):
@@ -361,7 +364,7 @@ def test_node_exits_while_redis_does_not_answer(own_redis, tmp_path):
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", FAULTS)
-def test_a_tick_survives_a_deploy_a_crash_and_a_hang(section, own_redis, tmp_path):
+def test_a_tick_survives_a_deploy_and_a_crash(section, own_redis, tmp_path):
     with Deployment(section, own_redis, tmp_path, FAULTS[section] | SMALL_QUEUE[section]) as site:
         leader = site.start()
         site.order()
@@ -374,7 +377,7 @@ def test_a_tick_survives_a_deploy_a_crash_and_a_hang(section, own_redis, tmp_pat
             site.printed(f"billing {tick} attempt {attempt}")
             leader = successor
         site.printed(f"billed {tick}")
-        assert re.findall(rf"billing {tick} attempt (\d)", site.output()) == list("1234")
+        assert re.findall(rf"billing {tick} attempt (\d)", site.output()) == list("123")
         site.assert_one_job_per_order()
         site.assert_queue_is_bounded()
 
@@ -402,7 +405,40 @@ def test_a_tick_survives_those_faults_on_postgres(section, is_pooled, pooled_pos
             site.printed(f"billing {tick} attempt {attempt}")
             leader = successor
         site.printed(f"billed {tick}")
-        assert re.findall(rf"billing {tick} attempt (\d)", site.output()) == list("1234")
+        assert re.findall(rf"billing {tick} attempt (\d)", site.output()) == list("123")
+
+
+@pytest.mark.timeout(300)
+@pytest.mark.parametrize("section", FAULTS)
+def test_a_tick_survives_a_downtime_that_outlasts_its_grace(section, store, tmp_path):
+    due = int(time.time() + LIMIT)
+    edits = {"0 3 * * *": time.strftime("%S %M %H * * *", time.gmtime(due))}
+    with Deployment(section, store, tmp_path, edits | with_time(section, "grace", 2)) as site:
+        only = site.start()
+        eventually(lambda: "nightly" in site.shell("interrex jobs --name billing").stdout)
+        stop(only)
+        assert "attempt 1" not in site.output()
+        time.sleep(max(0, due + 5 - time.time()))
+        site.start()
+        site.printed(f"billed {due}000")
+        assert re.findall(r"billing \d+ attempt (\d)", site.output()) == ["1"]
+
+
+@pytest.mark.timeout(300)
+@pytest.mark.parametrize("section", FAULTS)
+def test_the_job_goes_on_after_a_hang(section, store, tmp_path):
+    """A short limit stands for the default of a day, which tests/sim/ticks_limits.c waits for."""
+    edits = {
+        old: new.replace("attempt < 3", "tick % 10_000 == 0")
+        for old, new in FAULTS[section].items()
+    }
+    with Deployment(section, store, tmp_path, edits | with_time(section, "timeLimit", 7)) as site:
+        site.start()
+        tick = int(site.printed(r"billing (\d+0000) attempt 1")[1])
+        site.printed(f"billed {tick + 5000}")
+        assert time.time() * 1000 > tick + 7000
+        site.printed("time limit")
+        assert f"billed {tick}" not in site.output()
 
 
 @pytest.mark.timeout(300)
@@ -422,7 +458,7 @@ def test_a_run_continues_through_a_crash_of_postgres(own_postgres, tmp_path):
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", FAULTS)
 def test_a_tick_survives_a_restart_that_outlasts_the_next_tick(section, store, tmp_path):
-    edits = {old: new.replace("< 4", "< 2") for old, new in FAULTS[section].items()}
+    edits = {old: new.replace("< 3", "< 2") for old, new in FAULTS[section].items()}
     with Deployment(section, store, tmp_path, edits) as site:
         only = site.start()
         tick = site.printed(r"billing (\d+) attempt 1")[1]
@@ -548,7 +584,6 @@ def test_the_newest_instance_succeeds_a_leader_that_stops(section, own_redis, tm
 def test_beside_the_sidecar_a_killed_run_is_repeated_without_a_lease(own_redis, tmp_path):
     edits = {
         "setTimeout(100,": "setTimeout(attempt < 2 ? 600_000 : 0,",
-        "retryDelay: 60_000": "retryDelay: 100",
         "successor:": "links: process.env.LINKS, timeout: 600_000, successor:",
         "0 3 * * *": "*/2 * * * * *",
     }

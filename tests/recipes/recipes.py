@@ -116,16 +116,17 @@ def once_python(site: Site, retry: bool = False, overlap: str = "") -> Program:
 def every_node(site: Site, retry: bool = False) -> Program:
     page = Printed("guides/jobs.md", "Once per period", "js").swap(LOCAL, site.url).swap(*NODE_FAST)
     page.swap("await election.start();", "await election.start();\nawait probe.prepare();")
-    page.swap(page.part("console.log(", ";"), "await probe.work('cleanup', tick);")
-    job = page.part("election.every(", "\n});\n")
-    edited = job.replace("\n})", "\n}, { retry: true })") if retry else job
-    return _node(page.swap(job, edited).repeat(edited, "cleanup", site.jobs).probed(NODE_PROBE))
+    page.swap(page.part("console.log(", ";"), "await probe.work(job, tick);")
+    page.swap("{ tick }", "{ job, tick }").swap("retry: true", f"retry: {str(retry).lower()}")
+    page.repeat(page.part("election.every(", "\n"), "cleanup", site.jobs)
+    return _node(page.probed(NODE_PROBE))
 
 
 def every_python(site: Site, retry: bool = False) -> Program:
     page = Printed("guides/jobs.md", "Once per period", "python").swap(LOCAL, site.url)
     page.swap(*PYTHON_FAST).swap(") as election:", ") as election:\n    probe.prepare()")
-    page.swap(page.part("print(", ")"), f'probe.work("cleanup", run.tick), retry={retry}')
+    page.swap(page.part("print(", ")"), 'probe.work("cleanup", run.tick)')
+    page.swap("retry=True", f"retry={retry}")
     page.repeat(page.part("    election.every(", "\n"), "cleanup", site.jobs)
     return _python("main.py", page, "cleanup")
 
@@ -140,13 +141,13 @@ def _nest(files: dict[str, str]) -> Program:
 
 def leader_cron(site: Site, option: str | None = None, is_long: bool = False) -> Program:
     page = Printed("guides/jobs.md", "Cron in NestJS", "ts", "reports.ts")
-    plain = page.part("  @LeaderCron('*/5 * * * *')", "  }\n")
+    plain = page.part("  @LeaderCron('*/5 * * * *'", "  }\n")
     nightly = page.part("  @LeaderCron('0 3 * * *'", "  }\n")
     name, period = ("nightly", "0 3 * * *") if option else ("refresh", "*/5 * * * *")
     page.swap(plain if option else nightly, "").swap(period, "* * * * * *")
     page.swap(page.part("console.log(", ";"), f"await probe.work('{name}', probe.askedTick());")
     if option:
-        page.swap("catchUp: true", option)
+        page.swap("retry: true", option if "retry" in option else f"retry: false, {option}")
     if is_long:
         page.swap("probe.work", "probe.long")
     page.repeat(page.part("  @LeaderCron(", "  }\n"), name, site.jobs)
@@ -156,6 +157,7 @@ def leader_cron(site: Site, option: str | None = None, is_long: bool = False) ->
 def leader_interval(site: Site, is_cron: bool = False) -> Program:
     page = Printed("guides/jobs.md", "Periods in NestJS", "ts", "trash.ts").swap("Trash", "Reports")
     page.swap("3_600_000", "'* * * * * *'" if is_cron else "1000").swap("60_000", "200")
+    page.swap("retry: true", "retry: false")
     second = "Math.floor(probe.askedTick() / 1000) * 1000"  # the journal counts without jitter
     page.swap(page.part("console.log(", ";"), f"await probe.work('empty', {second});")
     page.repeat(page.part("  @LeaderInterval(", "  }\n"), "empty", site.jobs)

@@ -5,7 +5,9 @@ const net = require('node:net');
 
 /** `delayMs` applies in each direction. */
 async function startProxy(t, port, delayMs = 0) {
-  const pass = (action) => (delayMs ? setTimeout(action, delayMs) : action());
+  let held = null;
+  const send = (action) => (delayMs ? setTimeout(action, delayMs) : action());
+  const pass = (action) => (held ? held.push(action) : send(action));
   const sockets = new Set();
   const subscriptions = new Set();
   let stuck = new Set();
@@ -44,6 +46,12 @@ async function startProxy(t, port, delayMs = 0) {
     /** New connections go to another server. */
     redirect: (to) => (port = to),
     delay: (ms) => (delayMs = ms),
+    /** What is sent from now on waits, and arrives after `release`. */
+    hold: () => (held ??= []),
+    release: () => {
+      held.forEach(send);
+      held = null;
+    },
     /** From now on nothing passes, in either direction. */
     silence: () => (silent = true),
     /** The same for the present connections alone. */

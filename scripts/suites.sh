@@ -210,6 +210,8 @@ suite_recipes() {
     install_queues
     computes recipes/feed-trial "${offline[@]}" node --test --test-reporter=spec tests/feed-trial/{stalls,trial}.test.js
     needs recipes/feed-trial node/install-queues
+    waits recipes/queue-trial "${offline[@]}" node --test --test-reporter=spec tests/queue-trial/{judge,trial}.test.js
+    needs recipes/queue-trial node/install-queues
     node_file tests/planned-failover/recipe.test.js
     computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py # it has limits of its own
     early recipes/test_beside_plain.py

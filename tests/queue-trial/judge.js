@@ -11,6 +11,8 @@
 const REFUSALS = ['FENCED', 'NOT_LEADER'];
 const LOST_CONNECTION =
   /connection|ECONNRE|EPIPE|socket|shutting down|starting up|LOADING|Command aborted/i;
+/** redis-py loads a script and calls it in two steps, and Redis may forget it in between. The production page says to add again. */
+const LOST_SCRIPT = /^NoScriptError:/;
 /** All producers have the same queues, and no store loses data. */
 const FALSE_WARNING = /lacks|has no fenced|register/;
 
@@ -27,13 +29,14 @@ function misplaced(jobs) {
 function faultsOf({ size, chunk = size, outcome, isOrphan, wasCut, followsCut }, found) {
   const { error, code, added = error ? 0 : size } = outcome ?? { added: 0 };
   const isRefused = REFUSALS.includes(code);
+  const hasCause = (followsCut && LOST_CONNECTION.test(error)) || LOST_SCRIPT.test(error);
   return {
     lost: found < added,
     // A client repeats a call whose reply was cut off, and the repetition alone may be refused.
     ghost: isRefused && found > added + (wasCut ? chunk : 0),
     torn: found !== size && found % chunk !== 0,
     stuck: !outcome && !isOrphan,
-    noise: Boolean(error) && !isRefused && !(followsCut && LOST_CONNECTION.test(error)),
+    noise: Boolean(error) && !isRefused && !hasCause,
   };
 }
 

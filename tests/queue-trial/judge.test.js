@@ -24,6 +24,8 @@ const CASES = {
   'a call without an end': [{}, [], ['stuck']],
   'an error after a reset': [{ outcome: RESET, followsCut: true }, [], []],
   'an error without a cause': [{ outcome: RESET }, [], ['noise']],
+  'a script that redis-py missed': [{ outcome: { error: 'NoScriptError: ' } }, [], []],
+  'a flow that it tore': [{ outcome: { error: 'NoScriptError: ' } }, [1, 1], ['torn']],
   'another error': [{ outcome: { error: 'NOSCRIPT' }, followsCut: true }, [], ['noise']],
 };
 

@@ -128,7 +128,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
     bool wakes_all = !is_alike(facts, &ticks->facts) || facts->now_ms >= ticks->deadline_ms;
     const bool is_elected = facts->leads && facts->token.term != ticks->facts.token.term;
     ticks->facts = *facts;
-    ticks->reads_leader = ticks->reads_rows = false;
+    ticks->reads_leader = ticks->reads_rows = ticks->room.is_judged = false;
     for (size_t i = 0; i < ticks->page_count; i++) {
         look_at(ticks, i);
         if (is_elected && IRX__RULE(TICK_NO_OLD_BACKOFF)) { /* the store has just taken a claim */

@@ -17,6 +17,8 @@ typedef enum irx__change {
 
 /* The page is written at the end of this step. */
 void irx__page_stage(irx__page *page);
+/* That write leaves the job's record out. */
+void irx__reset_stage(const irx__ticks *ticks, irx__job *job);
 /* Gives the job a record, known since `since_ms`, unless it has one. With STAGED, the caller changes it.
  * A new record needs room for `schedule`, which may be null. */
 irx__change irx__record_stage(irx__ticks *ticks, irx__job *job, const char *schedule,

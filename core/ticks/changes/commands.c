@@ -9,10 +9,7 @@ static irx__change reset(const irx__ticks *ticks, irx__job *job)
         return page ? IRX__CHANGE_DEFERRED : IRX__CHANGE_UNNEEDED;
     }
     /* The job stays on its page until the write ends, so that the command is answered. */
-    job->is_reset = true;
-    page->reset_ms =
-        ticks->facts.wall_ms > page->reset_ms ? ticks->facts.wall_ms : page->reset_ms + 1;
-    irx__page_stage(page);
+    irx__reset_stage(ticks, job);
     return IRX__CHANGE_STAGED;
 }
 
@@ -21,6 +18,7 @@ void irx__apply_reset_end(irx__ticks *ticks, irx__job *job)
     if (job->is_reset) {
         job->is_reset = false;
         irx__job_place(ticks, job, NULL);
+        irx__job_wake(ticks, job); /* which frees it */
     }
 }
 

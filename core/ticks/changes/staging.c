@@ -9,6 +9,34 @@ void irx__page_stage(irx__page *page)
     page->is_dirty = true;
 }
 
+/* The page's `reset` tells the members that remember the record, of any release, not to restore it. */
+void irx__reset_stage(const irx__ticks *ticks, irx__job *job)
+{
+    irx__page *page = job->page;
+    job->is_reset = true;
+    page->reset_ms =
+        ticks->facts.wall_ms > page->reset_ms ? ticks->facts.wall_ms : page->reset_ms + 1;
+    irx__page_stage(page);
+}
+
+/* False: the ledger stays full. Otherwise there is room once a write is confirmed. */
+static bool make_room(irx__ticks *ticks)
+{
+    if (ticks->room.is_judged) {
+        return ticks->room.is_coming;
+    }
+    const irx__room_verdict verdict = irx__room_judge(ticks);
+    ticks->room.is_judged = true;
+    ticks->room.is_coming = verdict.is_coming;
+    for (size_t i = 0; i < verdict.count; i++) {
+        if (irx__page_is_writable(ticks, verdict.drops[i]->page)) {
+            irx__report_dropped(ticks, verdict.drops[i]);
+            irx__reset_stage(ticks, verdict.drops[i]);
+        }
+    }
+    return verdict.is_coming;
+}
+
 /* The first page with room. Null: not yet, or with *is_full never. */
 static irx__page *page_for(irx__ticks *ticks, size_t bytes, bool *is_full)
 {
@@ -34,7 +62,7 @@ irx__change irx__record_stage(irx__ticks *ticks, irx__job *job, const char *sche
     bool is_full = false;
     irx__page *page =
         job->page ? job->page : page_for(ticks, irx__record_bytes(job->name, schedule), &is_full);
-    if (is_full) {
+    if (is_full && !make_room(ticks)) {
         irx__error_set(error, IRX_EFULL,
                        "no room for another job: an election records up to %d jobs, and fewer with "
                        "very long names; reset unused jobs, or use another election",

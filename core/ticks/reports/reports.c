@@ -11,6 +11,7 @@
 #include <time.h>
 
 enum { NAME_SHOWN = 100, EXCERPT_BYTES = 56, EXCERPT_SIZE = EXCERPT_BYTES + 7 };
+enum { DROPS_QUIET_MS = 60000 };
 
 const char *irx__tick_text(int64_t tick, char text[IRX__TICK_TEXT_SIZE])
 {
@@ -273,6 +274,20 @@ void irx__report_manual_interrupted(irx__ticks *ticks, irx__job *job)
              "was interrupted: %s stopped or lost leadership before this manual run finished",
              run->runner[0] ? run->runner : "its runner");
     report(ticks, job, run->at_ms, what);
+}
+
+void irx__report_dropped(irx__ticks *ticks, const irx__job *job)
+{
+    if (ticks->facts.now_ms < ticks->room.quiet_until_ms) {
+        return;
+    }
+    ticks->room.quiet_until_ms = ticks->facts.now_ms + DROPS_QUIET_MS;
+    irx_error error;
+    irx__error_set(&error, IRX_EFULL,
+                   "the job ledger is full: to make room for new jobs, the oldest records of "
+                   "removed jobs are dropped, beginning with \"%.*s\"",
+                   shown(job->name), job->name);
+    ticks->port.report(ticks->port.owner, &error);
 }
 
 void irx__report_given_up(irx__ticks *ticks, irx__job *job, const char *why)

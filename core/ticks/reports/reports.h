@@ -23,6 +23,8 @@ void irx__report_differing(irx__ticks *ticks, const irx__job *job, const char *o
 void irx__report_renamed(irx__ticks *ticks, const irx__job *job, const irx__job *former);
 /* The ticks that were due when the job was removed. */
 void irx__report_removed(irx__ticks *ticks, irx__job *job);
+/* Its record makes room for a new job. At most one is reported per minute. */
+void irx__report_dropped(irx__ticks *ticks, const irx__job *job);
 void irx__report_given_up(irx__ticks *ticks, irx__job *job, const char *why);
 /* In these two, `what` continues a sentence about the tick, which does not count as missed. */
 void irx__report_tick(irx__ticks *ticks, const irx__job *job, int64_t tick, int code,

@@ -188,7 +188,12 @@ struct irx__ticks {
         uint64_t term;
         int64_t began_ms;
         int64_t notes_at_ms;
-    } drain;               /* this member's last */
+    } drain; /* this member's last */
+    struct {
+        bool is_judged; /* in this step */
+        bool is_coming;
+        int64_t quiet_until_ms; /* no further drop is reported before */
+    } room;
     irx__tick_facts facts; /* of the last advance */
 };
 

@@ -4,7 +4,7 @@
 
 const { isDate } = require('node:util').types;
 const { checkName, checkOptions, refusal, withTypedErrors } = require('../common/arguments.js');
-const { frameOf, heldLocks } = require('../supervision/current.js');
+const { frameOf, heldLocks, mayHaveQuit } = require('../supervision/current.js');
 const { tell, tellOfAttempt } = require('../common/error.js');
 const { summaryOf } = require('../common/thrown.js');
 const {
@@ -199,7 +199,7 @@ class Jobs {
           if (frame.outer.length > 0) nestedRuns.add(frame);
           return settle(fn, frame.work, frame);
         });
-        const isComplete = !frame?.mayKnowOfLoss && shutdowns === this.#shutdowns;
+        const isComplete = !mayHaveQuit(frame) && shutdowns === this.#shutdowns;
         if (!this.#handle.onceEnd(ticket, DONE, isComplete) || !retry) return { value };
       } catch (error) {
         const [name, message] = summaryOf(error);

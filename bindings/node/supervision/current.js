@@ -11,6 +11,7 @@ const { AsyncLocalStorage } = require('node:async_hooks');
  * @property {Frame[]} outer - the frames that were open around it when it began
  * @property {boolean} isOpen - its function has not settled; timers that it set keep the frame after that
  * @property {boolean} mayKnowOfLoss - its function may have returned early because the leadership ended
+ * @property {boolean} [hasSignal] - its function has read `signal`, which tells it of a loss only by aborting
  * @property {Leadership} [leadership]
  * @property {{ reason?: Error, isAbandoned: boolean, abandoned: Promise<void> }} [run] - of a job
  * @property {((cause?: symbol) => void) | undefined} [onProgress] - tells the supervisor of its function
@@ -99,18 +100,22 @@ function outsideWork(fn) {
 
 // Shared getters, because V8 keeps whatever an object's own closures refer to until a full collection.
 const FRAME = Symbol('frame');
-/** @param {(leadership: Leadership) => unknown} pick */
-const getterOf = (pick) => ({
+/** @param {'mayKnowOfLoss' | 'hasSignal'} note @param {(leadership: Leadership) => unknown} pick */
+const getterOf = (note, pick) => ({
   enumerable: true,
   configurable: true,
   /** @this {{ [FRAME]: Frame & { leadership: Leadership } }} */
   get() {
-    this[FRAME].mayKnowOfLoss = true;
+    this[FRAME][note] = true;
     return pick(this[FRAME].leadership);
   },
 });
-const LEADERSHIP = getterOf((leadership) => leadership);
-const SIGNAL = getterOf((leadership) => leadership.signal);
+const LEADERSHIP = getterOf('mayKnowOfLoss', (leadership) => leadership);
+const SIGNAL = getterOf('hasSignal', (leadership) => leadership.signal);
+
+/** Whether its function may have stopped early. No signal aborts while that blocks the event loop. @param {Frame | undefined} frame */
+const mayHaveQuit = (frame) =>
+  Boolean(frame?.mayKnowOfLoss || (frame?.hasSignal && frame.leadership?.signal.aborted));
 
 /** @param {Frame} frame @param {Partial<CurrentWork>} [details] */
 function workOf(frame, details) {
@@ -211,6 +216,7 @@ module.exports = {
   hasRunningWork,
   heldLocks,
   isRevoked,
+  mayHaveQuit,
   noteAwareness,
   openFrames,
   outsideWork,

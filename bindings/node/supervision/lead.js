@@ -5,7 +5,7 @@
 
 const { types } = require('node:util');
 const { argumentError, checkWaiting } = require('../common/arguments.js');
-const { frameOf, noteAwareness, runIn, supervisedFrame } = require('./current.js');
+const { frameOf, mayHaveQuit, noteAwareness, runIn, supervisedFrame } = require('./current.js');
 const { InterrexError, tell } = require('../common/error.js');
 const { halting, mustHalt } = require('./halting.js');
 const { failure, isInterruption, lateFailure } = require('./interruption.js');
@@ -80,7 +80,7 @@ function lead(election, work, fn, options) {
 async function outcomeOf(fn, leadership, onProgress) {
   const frame = onProgress ? supervisedFrame(leadership, onProgress) : frameOf(leadership);
   try {
-    return { result: await settle(fn, leadership, frame), isAware: frame.mayKnowOfLoss };
+    return { result: await settle(fn, leadership, frame), isAware: mayHaveQuit(frame) };
   } catch (error) {
     return { result: error, hasFailed: true, isAware: isInterruption(error, leadership) };
   }

@@ -98,12 +98,15 @@ class BaseLeadership(Generic[W]):
         -------
         bool
         """
-        self._was_consulted = True
-        return self._lasts(need)
+        lasts = self._lasts(need)
+        if not lasts:
+            self._was_consulted = True
+        return lasts
 
     def remaining(self) -> float:
         """Return the seconds until the deadline; 0.0 once over, `math.inf` where none applies."""
-        if not self.check():
+        self._was_consulted = True
+        if not self._lasts(0.0):
             return 0.0
         if self._lock is not None:
             return self._lock.remaining()

@@ -388,11 +388,15 @@
     X(TICK_REMOVAL_HAD, "and so is one for which the next leader had the job")                     \
     X(TICK_REMOVAL_STANDBY, "a standby records its removal of a job when it is elected")           \
     X(TICK_REMOVAL_LOCAL, "unless other members have gone on running that job")                    \
-    X(TICK_ROOM, "a full ledger drops records to make room for a new job") \
-    X(TICK_ROOM_GIVEN_UP, "only those of jobs that were removed and given up") \
-    X(TICK_ROOM_PAUSED, "that are not paused") \
-    X(TICK_ROOM_UNUSED, "that no member has, and that have not run within their grace") \
-    X(TICK_ROOM_OLDEST, "and of those the oldest") \
+    X(TICK_ROOM, "a full ledger drops records to make room for a new job")                         \
+    X(TICK_ROOM_GIVEN_UP, "only those of jobs that were removed and given up")                     \
+    X(TICK_ROOM_PAUSED, "that are not paused")                                                     \
+    X(TICK_ROOM_UNUSED, "that no member has, and that have not run within their grace")            \
+    X(TICK_ROOM_OLDEST, "and of those the oldest")                                                 \
+    X(TICK_CROWD, "a step visits only the oldest of a job's many waiting ticks")                   \
+    X(TICK_CROWD_ORDER, "no later call passes the others")                                         \
+    X(TICK_CROWD_GRACE, "their grace period stands still with that of the ticks before them")      \
+    X(TICK_CROWD_NEWEST, "and with skip, the newest of all is the one that runs")                  \
     X(TICK_UNSTARTED, "a tick that is withdrawn while its start is written stays owed")            \
     X(TICK_GRACE_DRAIN, "a leader's drain does not count toward the grace period")                 \
     X(TICK_DRAIN_BOUND, "for the latest tick, or the latest hundred if runs cannot overlap")       \

@@ -17,6 +17,8 @@ int run_gap_cases(void);
 int run_owed_cases(void);
 int run_declaration_cases(void);
 int run_removal_cases(void);
+int run_room_cases(void);
+int run_crowd_cases(void);
 int run_drain_cases(void);
 int run_planned_worlds(void);
 int run_memory_cases(void);

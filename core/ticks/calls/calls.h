@@ -22,6 +22,19 @@ bool irx__call_check_pages(irx__ticks *ticks, irx__call *call);
 /* Is the election stopping, while the call has nothing that it `may_record`? Then *error says so. */
 bool irx__call_is_stopped(const irx__ticks *ticks, bool may_record, irx_error *error);
 
+/* ---- crowd.c: waiting runs that no step visits ----------------------------------------------- */
+
+/* Puts the run back in its job's queue, if it is in the crowd. */
+void irx__crowd_leave(irx__run *run);
+/* Likewise for all of them, if the election is stopping. */
+void irx__crowd_disperse(irx__ticks *ticks, irx__job *job);
+/* Leaves the oldest waiting runs in the queue, and the others in the crowd. */
+void irx__crowd_advance(irx__ticks *ticks, irx__job *job);
+/* Before the queue's runs expire. */
+void irx__crowd_note_waits(irx__job *job);
+/* Has the queue room for a run of the crowd? */
+bool irx__crowd_can_move(const irx__job *job);
+
 /* ---- kept.c: runs that wait while their election is stopped ---------------------------------- */
 
 /* A run was added or ended. */

@@ -58,7 +58,9 @@ static bool has_staged_call(const irx__job *job)
 void irx__job_advance(irx__ticks *ticks, irx__job *job)
 {
     irx__schedule_check(ticks, job);
+    irx__crowd_disperse(ticks, job);
     irx__kept_advance(ticks, job);
+    irx__crowd_advance(ticks, job);
     irx__aborts_advance(ticks, job);
     const bool awaits_attempt = irx__attempts_are_awaited(ticks, job);
     if (!job->page || (!job->page->is_writing && job->page->is_loaded && !has_staged_call(job))) {
@@ -73,8 +75,13 @@ void irx__job_advance(irx__ticks *ticks, irx__job *job)
         }
         irx__differing_advance(ticks, job);
     }
+    irx__crowd_note_waits(job);
     expire_all(ticks, job);
-    irx__overlap_release(ticks, job);
+    if (irx__crowd_can_move(job)) {
+        irx__job_wake(ticks, job); /* in this step, and it may still need its lock */
+    } else {
+        irx__overlap_release(ticks, job);
+    }
 }
 
 /* ---- the store's answers --------------------------------------------------------------------- */

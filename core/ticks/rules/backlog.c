@@ -110,6 +110,12 @@ static bool could_start(const irx__ticks *ticks, const irx__run *run)
            irx__tick_judge(run, &ticks->facts) == IRX__START;
 }
 
+static irx__run *newer_of(const irx__ticks *ticks, irx__run *run, irx__run *later)
+{
+    const bool is_newer = later->due.tick - later->due.window > run->due.tick;
+    return is_newer && could_start(ticks, later) ? later : run;
+}
+
 /* A scheduler asks for its overdue ticks one by one, and the first must not start before the last has come.
  * Some ask for the next only after a run, so this waits once per backlog. */
 static bool awaits_newer(irx__ticks *ticks, irx__run *run, const irx__occurrence *newest)
@@ -137,9 +143,10 @@ irx__verdict irx__backlog_choose(irx__ticks *ticks, irx__run *run)
     }
     irx__run *newest = run;
     for (irx__run *later = irx__next_run(run); later; later = irx__next_run(later)) {
-        if (later->due.tick - later->due.window > newest->due.tick && could_start(ticks, later)) {
-            newest = later;
-        }
+        newest = newer_of(ticks, newest, later);
+    }
+    if (run->call.job->crowd.calls.last && IRX__RULE(TICK_CROWD_NEWEST)) {
+        newest = newer_of(ticks, newest, irx__as_run(run->call.job->crowd.calls.last));
     }
     if (awaits_newer(ticks, run, &newest->due)) {
         return IRX__WAIT;

@@ -47,6 +47,9 @@ void irx__overlap_admit(irx__ticks *ticks, irx__run *run)
     if (!may_run(run)) {
         return;
     }
+    if (run->overlap.is_skipped) { /* while the ticks before it were in the crowd */
+        skip_up_to(irx__previous_run(run));
+    }
     const bool is_between_attempts = ticks->facts.leads && irx__attempts_are_pending(run->call.job);
     if (irx__run_skips(run) && (irx__job_runs_here(run->call.job) || is_between_attempts) &&
         IRX__RULE(TICK_SKIP)) {

@@ -3,6 +3,7 @@
 #ifndef IRX_TICKS_CALL_H
 #define IRX_TICKS_CALL_H
 
+#include "base/queue.h"
 #include "ticks/records/records.h"
 
 typedef struct irx__job irx__job;
@@ -26,6 +27,8 @@ typedef struct irx__call {
     bool is_busy;     /* a handover waits for it */
     bool needs_pages; /* even without leadership */
 } irx__call;
+
+typedef IRX__QUEUE(irx__call) irx__call_list;
 
 /* These are as in irx_once_request. */
 typedef struct irx__job_options {
@@ -120,7 +123,8 @@ typedef struct irx__run {
     } manual;
 
     /* While it waits. */
-    bool is_first; /* it has waited while its job had no record */
+    bool is_in_crowd; /* and not in its job's queue */
+    bool is_first;    /* it has waited while its job had no record */
     irx__run_overlap overlap;
     irx__run_grace grace;
     irx__run_leader leader;

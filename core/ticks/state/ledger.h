@@ -88,7 +88,12 @@ struct irx__job {
         int64_t at_ms;
     } cancelled; /* its last call that was cancelled while the leader lacked the job */
     int64_t notes_queue_at_ms; /* when the record's `queued` may be written again */
-    IRX__QUEUE(irx__call) calls;
+    irx__call_list calls;
+    struct {
+        irx__call_list calls;  /* waiting runs that follow those in the queue */
+        int64_t grace_from_ms; /* these two as for the queue's last run */
+        irx__run_leader leader;
+    } crowd;
     char name[];
 };
 

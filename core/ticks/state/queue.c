@@ -21,6 +21,14 @@ irx__call *irx__call_find(const irx__ticks *ticks, uint64_t ticket)
     return call;
 }
 
+void irx__call_insert(irx__call_list *list, irx__call *before, irx__call *call)
+{
+    call->previous = before;
+    call->next = before ? before->next : list->first;
+    *(before ? &before->next : &list->first) = call;
+    *(call->next ? &call->next->previous : &list->last) = call;
+}
+
 /* Ticks that pile up during a failover have to run oldest first: a later one would cover them. */
 void irx__call_enqueue(irx__call *call, int64_t position)
 {
@@ -30,10 +38,7 @@ void irx__call_enqueue(irx__call *call, int64_t position)
         before = before->previous;
     }
     call->position = position;
-    call->previous = before;
-    call->next = before ? before->next : job->calls.first;
-    *(before ? &before->next : &job->calls.first) = call;
-    *(call->next ? &call->next->previous : &job->calls.last) = call;
+    irx__call_insert(&job->calls, before, call);
 }
 
 void irx__call_needs_pages(irx__ticks *ticks, irx__call *call, bool needs)

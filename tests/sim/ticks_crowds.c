@@ -74,8 +74,11 @@ static void a_scheduler_s_later_tick_does_not_pass_a_crowd(void **state)
     (void)state;
     ask_all(IRX_OVERLAP_ALLOW, false, 1);
     const request *later = ASK(.tick = COUNT + 1, .schedule = "r");
-    lead(10);
-    expect_runs(1, COUNT);
+    /* One step finds it elected, and the whole queue covered. */
+    f.facts.leads = f.facts.holds = true;
+    f.facts.leader_term = f.facts.token.term = f.page_term = 10;
+    set_page("{'a':{'outcome':'done','tick':120,'term':9}}");
+    expect_runs(121, COUNT);
     assert_true(has_started(later, 1));
 }
 

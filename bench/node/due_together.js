@@ -4,7 +4,7 @@
 
 const { createInterface } = require('node:readline');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { JOB_OPTIONS, dailyAt } = require('./recommended.js');
+const { dailyAt } = require('./daily.js');
 
 const [url, kind] = process.argv.slice(2);
 const [count, workMs, tick, replica] = process.argv.slice(4).map(Number);
@@ -24,7 +24,10 @@ async function startOurs() {
   const { Election } = require('interrex');
   const election = new Election({ name: 'digests', url, profile: 'steady', links: 'off' });
   for (let tenant = 0; tenant < count; tenant++)
-    election.every(`digest:${tenant}`, pattern, (run) => work(tenant, run), JOB_OPTIONS);
+    election.every(`digest:${tenant}`, pattern, (run) => work(tenant, run), {
+      timeZone: 'UTC',
+      retry: true,
+    });
   await election.start();
 }
 

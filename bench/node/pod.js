@@ -1,5 +1,5 @@
 'use strict';
-// pod.js JOURNAL OPTIONS TICK: a replica with the recommended options, and every kind of work in progress. Each piece of work writes
+// pod.js JOURNAL OPTIONS TICK: a replica of the recommended set-up, and every kind of work in progress. Each piece of work writes
 // one line for tests/support/work_journal.py as it begins, and then only waits, so that no period of its own adds to a failover.
 
 const { once } = require('node:events');
@@ -7,7 +7,7 @@ const { appendFileSync } = require('node:fs');
 const { Queue } = require('bullmq');
 const { Election, Partitions } = require('interrex');
 const { feedQueue } = require('interrex/bullmq');
-const { JOB_OPTIONS, dailyAt } = require('./recommended.js');
+const { dailyAt } = require('./daily.js');
 
 const options = { profile: 'steady', successor: 'newest', ...JSON.parse(process.argv[3]) };
 const election = new Election({ name: 'shop', ...options });
@@ -24,7 +24,10 @@ async function work(name, leadership) {
 
 async function main() {
   const daily = dailyAt(Number(process.argv[4]));
-  election.every('job', daily, ({ leadership }) => work('job', leadership), JOB_OPTIONS);
+  election.every('job', daily, ({ leadership }) => work('job', leadership), {
+    timeZone: 'UTC',
+    retry: true,
+  });
   feedQueue(queue, election, { name: 'feed' }, async function* ({ after = 0, leadership }) {
     yield { position: Number(after) + 1, jobs: [{ name: 'event', data: {} }] };
     await work('feed', leadership);

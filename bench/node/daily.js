@@ -1,20 +1,10 @@
 'use strict';
 // The nightly job of docs/start/production.md, for benchmarks that cannot wait until 03:00.
 
-/** @type {import('interrex').EveryCronOptions} */
-const JOB_OPTIONS = {
-  timeZone: 'UTC',
-  catchUp: true,
-  overlap: 'wait',
-  attempts: 3,
-  retryDelay: 60_000,
-  timeLimit: 3_600_000,
-};
-
 /** The cron expression, in UTC, of a daily job with this tick. @param {number} tick */
 function dailyAt(tick) {
   const due = new Date(tick);
   return `${due.getUTCSeconds()} ${due.getUTCMinutes()} ${due.getUTCHours()} * * *`;
 }
 
-module.exports = { JOB_OPTIONS, dailyAt };
+module.exports = { dailyAt };

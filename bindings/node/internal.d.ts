@@ -267,3 +267,6 @@ export const CronCalendar: new (time: CronTime, delay?: number) => Calendar;
 export function wallSearch(time: CronTime): (wall: number) => number;
 /** Whether two time zones can give different ticks. */
 export function dependsOnZone(time: CronTime): boolean;
+
+/** An option of `withLock()`: its function is a run of the job of that name, which the ledger does not record. */
+export const AS_JOB: unique symbol;

@@ -29,7 +29,7 @@ const { outcomeOf } = require('./supervision/outcome.js');
 const { POLLS } = require('./supervision/polls.js');
 const { CHECKED } = require('./feed/feed.js');
 const { REFRESH } = require('./keys/keys.js');
-const { LOCKS } = require('./locks/locks.js');
+const { AS_JOB, LOCKS } = require('./locks/locks.js');
 const native = require('./native/native.js');
 const { metaOf } = require('./election/options.js');
 const { ONLY_LOGS } = require('./partitions/ability.js');
@@ -99,6 +99,7 @@ const setDetails = (error, value) =>
   Reflect.defineProperty(error, DETAILS, { value, configurable: true });
 
 module.exports = {
+  AS_JOB,
   CronCalendar,
   JOB_NAME_RULE,
   JOB_OPTIONS,

@@ -50,6 +50,13 @@ void irx__ticks_each_running(const irx__ticks *ticks, void (*visit)(void *owner,
     }
 }
 
+bool irx__ticks_runs_under_lock(irx__ticks *ticks, const char *name)
+{
+    const irx__job *job = irx__job_find(ticks, name);
+    return job && job->record.outcome == IRX_JOB_RUNNING && job->plan.schedule &&
+           irx__is_exclusive(&job->plan.schedule->options);
+}
+
 uint64_t irx__ticks_missed(const irx__ticks *ticks)
 {
     return ticks->missed;

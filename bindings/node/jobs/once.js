@@ -178,7 +178,6 @@ class Jobs {
     if (overlap === 'wait' && heldLocks(this.#handle, job).some(({ isOfJob }) => !isOfJob))
       throw reentered(job, 'runOnce');
     const takesLock = retry || (request.overlap ?? 'allow') !== 'allow';
-    const lock = takesLock ? { owner: this.#handle, key: job, isOfJob: true } : undefined;
     for (;;) {
       const shutdowns = this.#shutdowns;
       const { ticket, attempt, leadership } = await this.#ask(request, signal);
@@ -190,6 +189,9 @@ class Jobs {
         return null;
       }
       const lastSuccess = this.#handle.onceLastSuccess(ticket);
+      const lock = takesLock
+        ? { owner: this.#handle, key: job, isOfJob: true, run: ticket }
+        : undefined;
       /** @type {Frame | undefined} */
       let frame;
       try {

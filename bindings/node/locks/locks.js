@@ -17,9 +17,9 @@ const { shown } = require('../common/values.js');
  * @typedef {{ taken: number, ended: number }} Tickets
  * @typedef {{ ticket: number, token: Token | null, holder: LockHolder | null, version: { index: number }, reason: string, error: Error | null }} Settled
  * @typedef {{ lock?: ReturnType<typeof grantLock>, wasAwaited?: true, release?: () => Promise<void> }} Call
- * @typedef {{ key: string, options: ReturnType<typeof readLockOptions>, signal: AbortSignal | undefined }} Request
+ * @typedef {{ key: string, options: ReturnType<typeof readLockOptions>, signal: AbortSignal | undefined, run: number, isJob: boolean }} Request
  * @typedef {object} Handle
- * @property {(key: string, options: ReturnType<typeof readLockOptions>) => Tickets} lock
+ * @property {(key: string, options: ReturnType<typeof readLockOptions>, run: number, isJob: boolean) => Tickets} lock
  * @property {(key: string) => number} lockHolder
  * @property {(taken: number, ended: number) => number} lockRemaining
  * @property {(taken: number, ended: number) => void} unlock
@@ -32,6 +32,8 @@ const { shown } = require('../common/values.js');
 
 /** An election's Locks, for @interrex/nestjs, which calls keep() and drain(). */
 const LOCKS = Symbol.for('interrex.locks');
+/** An option for @interrex/nestjs: the function is a run of the job of that name, which the ledger does not record. */
+const AS_JOB = Symbol.for('interrex.asJob');
 
 /** @param {string} key @param {string} caller */
 function reentered(key, caller) {
@@ -134,9 +136,10 @@ class Locks {
   /** @param {string} caller @param {string} key @param {WithLockOptions} options @returns {Request} */
   #request(caller, key, options) {
     const checked = readLockOptions(options, caller);
-    if (checked.waitMs !== 0 && heldLocks(this.#handle, key).length > 0)
-      throw reentered(key, caller);
-    return { key, options: checked, signal: options.signal };
+    const held = heldLocks(this.#handle, key);
+    if (checked.waitMs !== 0 && held.some(({ run }) => !run)) throw reentered(key, caller);
+    const run = held.find((it) => it.run)?.run ?? 0;
+    return { key, options: checked, signal: options.signal, run, isJob: AS_JOB in options };
   }
 
   /** Events are delivered until the last call ends, even after a stop. @param {Call} call */
@@ -222,12 +225,12 @@ class Locks {
    *
    * @param {Call} call @param {Request} request @param {(lock: Leadership) => unknown} fn
    */
-  async #hold(call, { key, options, signal }, fn) {
+  async #hold(call, { key, options, signal, run, isJob }, fn) {
     this.#calls.add(call);
     try {
       for (;;) {
         signal?.throwIfAborted();
-        const tickets = withTypedErrors(() => this.#handle.lock(key, options));
+        const tickets = withTypedErrors(() => this.#handle.lock(key, options, run, isJob));
         this.#receiveEvents();
         const unlock = () => this.#handle.unlock(tickets.taken, tickets.ended);
         /** @type {{ lock: ReturnType<typeof grantLock>, onEnded: (event: Settled) => void } | undefined} */
@@ -246,7 +249,8 @@ class Locks {
           held = this.#grant(call, key, tickets, token);
           call.lock = held.lock;
           const leadership = /** @type {Leadership} */ (held.lock.leadership);
-          const frame = frameOf(leadership, { key }, { owner: this.#handle, key, isOfJob: false });
+          const lock = { owner: this.#handle, key, isOfJob: false, run: isJob ? tickets.taken : 0 };
+          const frame = frameOf(leadership, { key }, lock);
           value = checkResult(await runIn(frame, () => fn(leadership)));
         } finally {
           if (held?.lock.leadership.check()) {
@@ -306,4 +310,4 @@ class Locks {
   }
 }
 
-module.exports = { LOCKS, Locks, reentered };
+module.exports = { AS_JOB, LOCKS, Locks, reentered };

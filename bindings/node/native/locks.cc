@@ -12,7 +12,7 @@ static irx_lock LockOf(const Napi::CallbackInfo &info)
             static_cast<uint64_t>(info[1].ToNumber().Int64Value())};
 }
 
-// lock(key, options): its tickets, {taken, ended}.
+// lock(key, options, run, isJob): its tickets, {taken, ended}.
 Napi::Value Handle::Lock(const Napi::CallbackInfo &info)
 {
     if (election_ == nullptr) {
@@ -26,6 +26,8 @@ Napi::Value Handle::Lock(const Napi::CallbackInfo &info)
     request.options.wait_ms = given.Get("waitMs").ToNumber().Int64Value();
     request.options.lease_ms = given.Get("leaseMs").ToNumber().Int64Value();
     request.options.fast_takeover = given.Get("isFast").ToBoolean();
+    request.run = info[2].ToNumber().Int64Value();
+    request.is_job = info[3].ToBoolean() ? 1 : 0;
     irx_lock lock{};
     irx_error error{};
     if (irx_election_lock_request(election_, &request, &lock, &error) != IRX_OK) {

@@ -15,7 +15,8 @@ const { AsyncLocalStorage } = require('node:async_hooks');
  * @property {Leadership} [leadership]
  * @property {{ reason?: Error, isAbandoned: boolean, abandoned: Promise<void> }} [run] - of a job
  * @property {((cause?: symbol) => void) | undefined} [onProgress] - tells the supervisor of its function
- * @property {{ owner: object, key: string, isOfJob: boolean } | undefined} [lock]
+ * @property {{ owner: object, key: string, isOfJob: boolean, run?: number } | undefined} [lock] - `run` is the ticket by which a
+ *   job's run shares it
  */
 /** @typedef {{ original: object, run?: { isAbandoned: boolean, update(): void } }} RunMark */
 

@@ -240,6 +240,18 @@ irx_abort_state irx_election_once_aborted(irx_election *e, uint64_t ticket, irx_
     return state;
 }
 
+bool irx__jobs_runs_under_lock(irx_election *e, const char *job)
+{
+    irx__jobs *jobs = irx__feature_state(e, IRX__FEATURE_JOBS);
+    if (!jobs) {
+        return false;
+    }
+    pthread_mutex_lock(&jobs->lock);
+    const bool runs = irx__ticks_runs_under_lock(jobs->ticks, job);
+    pthread_mutex_unlock(&jobs->lock);
+    return runs;
+}
+
 bool irx_election_has_running_jobs(irx_election *e)
 {
     irx_token token;

@@ -20,6 +20,8 @@ uint64_t irx__jobs_each(irx_election *election, irx__tick_visit *visit, void *ar
 int64_t irx__jobs_obstacle(irx_election *election, irx_error *why);
 /* From any thread. Does another candidate have this job, which the leader lacks? It may have no record. */
 bool irx__jobs_standby_has(irx_election *election, const char *job);
+/* From any thread. Is this a job of this member's schedule, with a run that holds its lock on any member? */
+bool irx__jobs_runs_under_lock(irx_election *election, const char *job);
 
 /* job_list.c, from any thread. */
 void irx__job_print(FILE *to, const char *job, const irx__tick_record *record);

@@ -55,11 +55,18 @@ static void notice(void *state, irx__notice what, const void *data)
         return;
     }
     const bool holds = irx__holds(e, NULL);
-    const int64_t since_ms = holds ? 0 : irx__lock_note_read(e, e->leader.session).since_ms;
+    int64_t since_ms = 0;
+    bool is_job = false;
+    if (!holds) {
+        const irx__lock_note note = irx__lock_note_read(e, e->leader.session);
+        since_ms = note.since_ms;
+        is_job = note.is_for_job;
+    }
     pthread_mutex_lock(&key->locks->mutex);
     irx__contender_see(&key->contender, e->session, e->holder, e->beat);
     key->awaited = holds ? (irx_leader){0} : e->leader;
     key->awaited_since_ms = since_ms;
+    key->awaits_job = is_job;
     const bool needs_note = is_note_due(key);
     pthread_mutex_unlock(&key->locks->mutex);
     /* A holder's renewals change nothing else. */

@@ -36,6 +36,15 @@ static void tell_loss(irx__lock *lock, irx_reason reason)
     settle(lock->key->locks, &lock->ended, &error);
 }
 
+static void end_guest(const irx__lock *host, irx_reason reason)
+{
+    irx__lock *guest = irx__lock_guest(host);
+    if (guest) {
+        guest->is_lost = true;
+        tell_loss(guest, reason);
+    }
+}
+
 static void note_loss(irx__lock_key *key, uint64_t term, irx_reason reason)
 {
     irx__lock *first = key->requests.first;
@@ -43,6 +52,7 @@ static void note_loss(irx__lock_key *key, uint64_t term, irx_reason reason)
         first->is_lost = first->ticket > 0; /* a job's run goes on, and wants it back */
         first->until_ns = 0;
         tell_loss(first, reason);
+        end_guest(first, reason);
     }
 }
 
@@ -86,6 +96,7 @@ static void take_events(irx__lock_key *key)
             irx__drive_tell(key->locks->owner, event);
         } else if (event->kind == IRX_MESSAGE && irx__lock_revoke(key, event)) {
             tell_loss(key->requests.first, IRX_REASON_RESIGNED);
+            end_guest(key->requests.first, IRX_REASON_RESIGNED);
         } else if (event->kind == IRX_ELECTED) {
             key->refusal.code = 0;
             if (key->requests.first && key->requests.first->term == event->token.term) {
@@ -172,6 +183,9 @@ static void advance_job(irx__lock *lock)
     irx_token token = {0};
     const irx__lock_facts facts = facts_of(key, &token);
     note_state(lock, irx__lock_judge_job(&key->contender, &facts, lock == key->requests.first));
+    if (lock->state != IRX__LOCK_HELD || lock->term != token.term) {
+        end_guest(lock, IRX_REASON_EXPIRED);
+    }
     if (lock->state != IRX__LOCK_HELD) {
         lock->term = 0;
     } else if (lock->term != token.term) {
@@ -194,6 +208,11 @@ void irx__lock_explain_timeout(const irx__lock_key *key, irx_error *error)
 static void advance_waiting(irx__lock *lock)
 {
     irx__lock_key *key = lock->key;
+    if (irx__lock_share(lock)) {
+        lock->taken->event.token = (irx_token){lock->term, lock->session};
+        settle(key->locks, &lock->taken, NULL);
+        return;
+    }
     const irx_election *owner = key->locks->owner;
     irx_token token = {0};
     const irx__lock_facts facts = facts_of(key, &token);
@@ -206,13 +225,14 @@ static void advance_waiting(irx__lock *lock)
     }
     switch (irx__lock_judge(&key->contender, &facts, lock == key->requests.first, lock->deadline_ns,
                             &key->locks->wake_ns)) {
-    case IRX__LOCK_WAITS: break;
+    case IRX__LOCK_WAITS: irx__lock_note_hindrance(lock, false); break;
     case IRX__LOCK_GRANTED:
         grant(lock, &facts, token.term);
         lock->taken->event.token = token;
         settle(key->locks, &lock->taken, NULL);
         break;
     case IRX__LOCK_TAKEN:
+        irx__lock_note_hindrance(lock, true);
         lock->taken->event.leader = irx__lock_holder(key);
         end_request(lock, NULL);
         break;
@@ -245,7 +265,8 @@ static void end_unlocked(irx__lock_key *key)
 {
     for (irx__lock *lock = key->requests.first, *next; lock; lock = next) {
         next = lock->next;
-        if (lock->is_unlocked && irx__lock_ends_election(lock->term)) {
+        if (lock->is_unlocked && irx__lock_ends_election(lock->term) && !lock->is_guest &&
+            !irx__lock_pass_on(lock)) {
             key->released = lock->ended;
             lock->ended = NULL;
             irx__direct_release(&key->direct);
@@ -396,6 +417,11 @@ static bool keeps_for_return(irx__lock_key *key, int64_t now_ns)
 
 void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
 {
+    irx__lock *abandoned = irx__lock_ask_ledger(key);
+    if (abandoned) { /* or a run that hangs would stop its job for good */
+        tell_loss(abandoned, IRX_REASON_RESIGNED);
+        abandoned->is_unlocked = true;
+    }
     const int64_t now_ns = irx__clock_boot_ns();
     if (is_closing) {
         hasten_leave(key->election);
@@ -422,7 +448,7 @@ void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
     if (key->opens_until_ns > 0 && key->opens_until_ns < key->locks->wake_ns) {
         key->locks->wake_ns = key->opens_until_ns;
     }
-    if (!key->requests.first && !key->is_queued && irx__lock_key_is_at_rest(key) &&
+    if (!key->requests.first && !key->is_queued && !key->is_due && irx__lock_key_is_at_rest(key) &&
         !keeps_for_return(key, now_ns)) {
         irx__lock_key_retire(key);
     }

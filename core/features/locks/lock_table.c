@@ -87,10 +87,25 @@ void irx__lock_key_retire(irx__lock_key *key)
     free(key);
 }
 
-irx__lock *irx__lock_add(irx__locks *locks, const char *text, uint64_t ticket, bool is_query,
-                         irx_error *error)
+/* The ledger limits the jobs' requests, and with them the first that each run adds for its own name. */
+static bool counts(irx__locks *locks, const char *text, uint64_t ticket, uint64_t run)
 {
-    if (locks->request_count >= IRX_LOCKS_MAX) {
+    if (run == 0) {
+        return ticket > 0;
+    }
+    char name[IRX_NAME_MAX + 1];
+    irx__lock_name(locks->owner->settings.name, text, name);
+    const irx__lock_key *key = *key_link(locks, name);
+    return !key || !key->requests.first || !key->requests.first->is_job ||
+           key->requests.first->next;
+}
+
+/* Appends a request, which the caller completes. Null, with *error, beyond the limit or memory. */
+static irx__lock *add(irx__locks *locks, const char *text, uint64_t ticket, uint64_t run,
+                      bool is_query, irx_error *error)
+{
+    const bool is_counted = counts(locks, text, ticket, run);
+    if (is_counted && locks->request_count >= IRX_LOCKS_MAX) {
         irx__error_set(error, IRX_EFULL, "%d locks are held or awaited in this election already",
                        IRX_LOCKS_MAX);
         return NULL;
@@ -104,6 +119,9 @@ irx__lock *irx__lock_add(irx__locks *locks, const char *text, uint64_t ticket, b
     }
     lock->key = key;
     lock->ticket = ticket;
+    lock->run = run;
+    lock->is_job = ticket == 0;
+    lock->is_counted = is_counted;
     lock->deadline_ns = IRX_NEVER;
     lock->lease = irx__lock_lease(locks->owner, (irx_lock_options){0});
     if (ticket > 0) {
@@ -112,7 +130,7 @@ irx__lock *irx__lock_add(irx__locks *locks, const char *text, uint64_t ticket, b
         locks->by_ticket[ticket % IRX__LOCK_BUCKETS] = lock;
     }
     IRX__QUEUE_APPEND(&key->requests, lock);
-    locks->request_count++;
+    locks->request_count += is_counted;
     irx__lock_key_mark(key);
     return lock;
 }
@@ -139,7 +157,7 @@ void irx__lock_remove(irx__lock *lock)
         *link = lock->next_in_bucket;
     }
     IRX__QUEUE_REMOVE(&lock->key->requests, lock);
-    locks->request_count--;
+    locks->request_count -= lock->is_counted;
     free(lock->taken);
     free(lock->ended);
     free(lock);
@@ -177,7 +195,7 @@ irx__lock_state irx__locks_take_for_job(irx_election *e, const char *job, void *
     pthread_mutex_lock(&locks->mutex);
     irx__lock *lock = *handle;
     if (!lock) {
-        *handle = lock = irx__lock_add(locks, job, 0, false, why);
+        *handle = lock = add(locks, job, 0, 0, false, why);
         irx__loop_poke(e->loop, e);
     }
     irx__lock_state state = IRX__LOCK_PENDING;
@@ -198,7 +216,7 @@ void irx__locks_read_for_job(irx_election *e, const char *job)
     if (locks) {
         irx_error ignored; /* without this reading, the wait counts from the request */
         pthread_mutex_lock(&locks->mutex);
-        irx__lock_add(locks, job, 0, true, &ignored);
+        add(locks, job, 0, 0, true, &ignored);
         pthread_mutex_unlock(&locks->mutex);
         irx__loop_poke(e->loop, e);
     }
@@ -289,10 +307,11 @@ static int request(irx_election *e, const irx_lock_request *asked, bool is_query
         taken->event.ticket = tickets->taken;
         ended->event.ticket = tickets->ended;
         pthread_mutex_lock(&locks->mutex);
-        lock = irx__lock_add(locks, asked->key, tickets->taken, is_query, &why);
+        lock = add(locks, asked->key, tickets->taken, (uint64_t)asked->run, is_query, &why);
         if (lock) {
             lock->taken = taken;
             lock->ended = ended;
+            lock->is_job = asked->is_job != 0;
             lock->lease = irx__lock_lease(e, options);
         }
         if (lock && options.wait_ms >= 0 && options.wait_ms < INT64_MAX / 4000000) {
@@ -378,6 +397,9 @@ int64_t irx_election_lock_remaining_ms(irx_election *e, irx_lock tickets)
     const irx__lock *lock = irx__lock_find(locks, tickets.taken);
     const bool is_held = lock && lock->term > 0 && !lock->is_unlocked && !lock->is_lost &&
                          lock->revoked_until_ns == 0;
+    if (is_held && lock->is_guest) {
+        lock = lock->previous;
+    }
     if (is_held && lock->until_ns > 0) {
         remaining_ns = lock->until_ns - irx__clock_boot_ns();
     } else if (is_held) {

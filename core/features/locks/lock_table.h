@@ -29,6 +29,10 @@ struct irx__lock {
     int64_t revoked_until_ns; /* when it is released without the application; 0: not revoked */
     bool is_lost;
     bool is_unlocked;
+    bool is_job;     /* a job's, or for a run that the ledger does not record */
+    bool is_guest;   /* granted under the job's request before it */
+    bool is_counted; /* toward IRX_LOCKS_MAX */
+    uint64_t run;    /* see irx_lock_request */
     void *cookie;
     irx__lock_state state; /* a job's, as last noted */
     bool is_changed;
@@ -60,6 +64,8 @@ struct irx__lock_key {
     bool is_queued;           /* it waits for its turn to open */
     irx_leader awaited;       /* the other holder, as the election last saw it */
     int64_t awaited_since_ms; /* from that holder's note; 0: unknown */
+    bool awaits_job;          /* likewise */
+    bool may_be_of_job;       /* it was refused, and the ledger may know that a job holds it */
     char name[IRX_NAME_MAX + 1];
     char text[]; /* the key as the application wrote it */
 };
@@ -72,8 +78,8 @@ struct irx__locks {
     irx__lock *by_ticket[IRX__LOCK_BUCKETS];
     irx__lock_key *due; /* to be looked at */
     irx__lock *changed;
-    size_t request_count;
-    bool is_gathering; /* a turn is about to come, so a call need not wake the loop thread */
+    size_t request_count; /* those that count toward IRX_LOCKS_MAX */
+    bool is_gathering;    /* a turn is about to come, so a call need not wake the loop thread */
     _Atomic size_t key_count;
     _Atomic bool outlasts_stop; /* locks can be taken even while the election is stopped */
 
@@ -82,6 +88,8 @@ struct irx__locks {
     char prefix[IRX_NAME_MAX + sizeof ".lock."]; /* of the keys' names */
     bool was_stopping;
     bool has_warned; /* that released locks cannot be deleted */
+    bool has_warned_of_job;
+    irx__job_question *job_runs; /* null: this member has no job ledger */
     size_t opening_count;
     size_t reading_count; /* queries that wait for the store */
     irx__lock_key *first_queued;
@@ -92,9 +100,6 @@ struct irx__locks {
 
 /* lock_table.c */
 
-/* Appends a request, which the caller completes. Null, with *error, beyond the limit or memory. */
-irx__lock *irx__lock_add(irx__locks *locks, const char *key, uint64_t ticket, bool is_query,
-                         irx_error *error);
 irx__lock *irx__lock_find(const irx__locks *locks, uint64_t ticket);
 void irx__lock_remove(irx__lock *lock);
 void irx__lock_key_mark(irx__lock_key *key);
@@ -129,6 +134,19 @@ irx_election *irx__lock_key_open(irx__lock_key *key, irx__lease lease);
 bool irx__lock_key_admit(irx__locks *locks);
 /* Where the sight of this key's holder is kept between requests. */
 irx__sight *irx__lock_sight(const irx__lock_key *key);
+
+/* lock_sharing.c, on the loop thread. */
+
+/* Null if it has none. */
+irx__lock *irx__lock_guest(const irx__lock *host);
+/* Makes a waiting request the guest of its job's, if it can be that now. */
+bool irx__lock_share(irx__lock *lock);
+/* The host is about to end. True if its guest goes on, as the key's holder. */
+bool irx__lock_pass_on(const irx__lock *host);
+/* A request is refused, or has to wait. Warns once if a job is the reason. */
+void irx__lock_note_hindrance(const irx__lock *lock, bool is_refused);
+/* Releases the mutex meanwhile. Returns the granted request of an abandoned run, or null. */
+irx__lock *irx__lock_ask_ledger(irx__lock_key *key);
 
 /* lock_revocation.c, on the loop thread. */
 

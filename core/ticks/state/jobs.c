@@ -42,6 +42,11 @@ irx__job *irx__job_get(irx__ticks *ticks, const char *name)
     return job;
 }
 
+irx__job *irx__job_find(irx__ticks *ticks, const char *name)
+{
+    return *job_link(ticks, name);
+}
+
 void irx__job_tidy(irx__ticks *ticks, irx__job *job)
 {
     if (!job->page && !job->calls.first && !job->is_woken && !job->is_declared &&

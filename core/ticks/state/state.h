@@ -29,6 +29,8 @@ int irx__job_check_pages(const irx__ticks *ticks, const irx__job *job, irx_error
 
 /* ---- jobs.c: jobs by name and by page -------------------------------------------------------- */
 
+/* Null if it is unknown. */
+irx__job *irx__job_find(irx__ticks *ticks, const char *name);
 /* Makes the job if it is unknown. Null without memory. */
 irx__job *irx__job_get(irx__ticks *ticks, const char *name);
 /* Frees a job that has neither a record nor a call, unless a scheduler or a conflict needs it. */

@@ -6,6 +6,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { Logger } from '@nestjs/common';
 import type { Election, JobRun, Overlap } from 'interrex';
 import {
+  AS_JOB,
   enter,
   type FailedRuns,
   hasCode,
@@ -105,7 +106,8 @@ export class Runs {
       return result;
     };
     try {
-      const held = await election.withLock(name, locked, { wait: skips ? 0 : Infinity });
+      const options = { wait: skips ? 0 : Infinity, [AS_JOB]: true };
+      const held = await election.withLock(name, locked, options);
       return held === null ? this.skipped() : held.value;
     } catch (error) {
       if (result !== undefined) return result; // as in a recorded run, a lost lock fails no job

@@ -1,6 +1,6 @@
 /** `@LeaderCron` jobs that must not overlap, and what leader work knows about itself. */
 import assert from 'node:assert/strict';
-import { Injectable } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import {
   LeaderElectionModule,
@@ -61,6 +61,37 @@ function exporters(expression: string, options: LeaderCronOptions) {
 
 describe('a @LeaderCron job that must not overlap', () => {
   afterEach(closeAll);
+
+  for (const isTesting of [false, true]) {
+    it(`may take the lock of its name${isTesting ? ' in a testing module' : ''}, also when it is called`, async () => {
+      const taken: unknown[] = [];
+      @Injectable()
+      class Export {
+        constructor(
+          @Inject(LeaderElectionService) private readonly service: LeaderElectionService,
+        ) {}
+
+        @LeaderCron(YEARLY, { name: 'export', timeZone: 'UTC', retry: false })
+        async write() {
+          for (const wait of [0, Infinity])
+            taken.push((await this.service.withLock('export', () => wait, { wait }))?.value);
+        }
+      }
+      const election = isTesting
+        ? LeaderElectionTestingModule.forRoot({ leads: true })
+        : LeaderElectionModule.forRoot({ name: uniqueName(), url: 'memory:' });
+      const app = await boot({
+        imports: [ScheduleModule.forRoot(), election],
+        providers: [Export],
+      });
+      const service = app.get(LeaderElectionService);
+      await service.whenLeader();
+      await app.get(Export).write();
+      await service.runNow('export');
+      await until('the recorded run ends', () => taken.length === 4);
+      assert.deepEqual(taken, [0, Infinity, 0, Infinity]);
+    });
+  }
 
   for (const options of [{ overlap: 'skip' }, { waitForCompletion: true }] as const) {
     it(`with ${Object.keys(options)[0]} records skips, also while a former leader runs it`, async () => {

@@ -288,8 +288,9 @@ describe('in one process', () => {
       return 'checked';
     };
     assert.deepEqual(await election.withLock('key', nested), { value: 'checked' });
-    assert.deepEqual(await election.runOnce('key', 1, nested, { overlap: 'skip' }), {
-      value: 'checked',
+    const run = () => election.withLock('key', nested);
+    assert.deepEqual(await election.runOnce('key', 1, run, { overlap: 'skip' }), {
+      value: { value: 'checked' },
     });
     const job = () => election.runOnce('key', 2, never, { overlap: 'wait' });
     await assert.rejects(election.withLock('key', job, { wait: Infinity }), refusal);

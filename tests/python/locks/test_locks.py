@@ -296,7 +296,12 @@ def test_a_lock_that_would_wait_for_itself_is_refused(election):
     with election.lock("export") as lock:
         nested()
         assert (current().leadership, current().key) == (lock, "export")
-    assert election.run_once("export", 1, nested, overlap="skip")
+
+    def run(_):
+        with election.lock("export"):
+            return nested()
+
+    assert election.run_once("export", 1, run, overlap="skip")
 
 
 @pytest.mark.parametrize("returns", [True, False])

@@ -153,6 +153,9 @@ class Call(Work):
         """Whether its runner has to ask for the next attempt, once the run has ended."""
         return self.once.retry and self.was_interrupted and not self.is_left_to_scheduler
 
+    def run_ticket(self) -> int:
+        return next(iter(self._begun), 0)
+
     def is_abandoned(self) -> bool:
         return self.abort is not None and self.abort.is_abandoned()
 

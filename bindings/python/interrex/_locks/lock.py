@@ -98,16 +98,17 @@ class Hold(Work):
     @property
     def request(self) -> Request:
         name = f"{self._life.name}: the lock {self.lock.key!r}"
-        if self._arguments.timeout != 0 and self.lock.key in Work.keys_here(self._life):
+        held = Work.tickets_here(self._life, self.lock.key)
+        if self._arguments.timeout != 0 and 0 in held:
             raise InterrexError(
                 f"{name} is held by the calling code, which would wait for itself: locks are not "
                 "re-entrant, so pass the lock on or use interrex.current()"
             )
-        return Request(name, self._ask)
+        return Request(name, lambda: self._ask(max(held, default=0)))
 
-    def _ask(self) -> int:
+    def _ask(self, run: int) -> int:
         life, lock = self._life, self.lock
-        _with_value_errors(lambda: life.handle.lock(self._arguments, lock.tickets))
+        _with_value_errors(lambda: life.handle.lock(self._arguments, run, lock.tickets))
         taken, ended = lock.tickets[0]
         lock.ended = life.conversation.requests.begin(Request("", lambda: ended, lock.tell_ended))
         life.locks.add(lock)

@@ -98,6 +98,7 @@ class ThreadLocks:
 
         Any started member may, whether it leads or not. Threads and tasks of one member exclude
         each other too. The lock is renewed in the background, and is not re-entrant.
+        A job's run may take the lock of the job's name, which it then shares with the job.
         An election with ``candidate=False`` that was never started starts here.
 
         Parameters

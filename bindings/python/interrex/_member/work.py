@@ -101,6 +101,10 @@ class Work:
         if self.abort is not None:
             self.abort.check(cause)
 
+    def run_ticket(self) -> int:
+        """Return the ticket by which a job's run shares the lock of ``key``; 0 for other work."""
+        return 0
+
     def note_job(self) -> None:
         """Tell the work around the caller that this is a job of its own."""
         for outer in running_here():
@@ -132,6 +136,11 @@ class Work:
     @staticmethod
     def keys_here(life: Life) -> set[str | None]:
         return {work.key for work in running_here() if work._life is life}
+
+    @staticmethod
+    def tickets_here(life: Life, key: str) -> list[int]:
+        """Return the `run_ticket` of each piece of work around the caller that holds this key."""
+        return [it.run_ticket() for it in running_here() if it._life is life and it.key == key]
 
     @staticmethod
     def locks_elsewhere(life: Life) -> bool:

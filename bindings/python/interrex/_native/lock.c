@@ -1,12 +1,13 @@
 /* The calls for locks by key. options.py has checked the types; the core checks the values. */
 #include "binding.h"
 
-/* lock(arguments, requests). The pair of tickets goes into that list, where no signal handler can
+/* lock(arguments, run, requests). The pair of tickets goes into that list, where no signal handler can
  * lose it. */
 PyObject *irx__py_lock(PyObject *object, PyObject *args)
 {
     PyObject *given, *requests;
-    if (!PyArg_ParseTuple(args, "OO:lock", &given, &requests)) {
+    long long run;
+    if (!PyArg_ParseTuple(args, "OLO:lock", &given, &run, &requests)) {
         return NULL;
     }
     const irx_lock_request request = {
@@ -15,6 +16,7 @@ PyObject *irx__py_lock(PyObject *object, PyObject *args)
         .options.wait_ms = irx__py_number_field(given, "wait_ms"),
         .options.lease_ms = irx__py_number_field(given, "lease_ms"),
         .options.fast_takeover = irx__py_number_field(given, "is_fast") != 0,
+        .run = run,
     };
     irx_election *election = PyErr_Occurred() ? NULL : irx__py_opened(object);
     if (!election) {

@@ -1,0 +1,179 @@
+'use strict';
+// The lock that a job's run holds, as that run and other callers meet it.
+
+const assert = require('node:assert/strict');
+const { once } = require('node:events');
+const { it } = require('node:test');
+const { setTimeout: sleep } = require('node:timers/promises');
+const { Partitions } = require('interrex');
+const { TestElection } = require('interrex/testing');
+const { freshName, started, until } = require('../support/elections.js');
+const { onMedia } = require('../support/media.js');
+
+/** @import { Election } from 'interrex' */
+
+const PATIENT = { heartbeat: 100, timeout: 60_000 };
+const ALONE = /** @type {const} */ ({ overlap: 'wait' });
+const ENDLESS = { wait: Infinity };
+const LOCKS_MAX = 10_000;
+const never = () => assert.fail('it must not run');
+const inMemory = (more = {}) => ({ name: freshName(), url: 'memory:', ...PATIENT, ...more });
+
+function gate() {
+  let open = () => {};
+  /** @type {Promise<void>} */
+  const opened = new Promise((resolve) => (open = resolve));
+  return { open, opened };
+}
+
+/** @param {Election} election */
+function adviceOf(election) {
+  /** @type {string[]} */
+  const said = [];
+  election.on('warning', ({ message }) => /Rename the lock/.test(message) && said.push(message));
+  return said;
+}
+
+/** @param {Election} election */
+async function takesItsOwn(election) {
+  const run = async () => (await election.withLock('report', (lock) => lock.check()))?.value;
+  assert.deepEqual(await election.runOnce('report', 1, run, ALONE), { value: true });
+}
+
+onMedia(['redis', 'postgres', 'local'], (place) => {
+  const options = () => ({ name: freshName(), url: place.url, ...PATIENT });
+
+  it("a run takes its name's lock with that key's token, and the job keeps it", async (t) => {
+    const shared = options();
+    const election = await started(t, shared);
+    const other = await started(t, { ...shared, candidate: false });
+    const said = adviceOf(election);
+    const term = async (member = election, how = {}) =>
+      Number((await member.withLock('report', (lock) => lock.term, how))?.value);
+    const before = await term();
+    const run = async () => {
+      const during = await term(election, ENDLESS);
+      const lock = await election.lock('report');
+      assert.ok(lock?.check());
+      await lock?.release();
+      assert.equal(lock?.signal.aborted, true);
+      assert.equal(await other.withLock('report', never), null);
+      assert.equal(await term(), during);
+      return during;
+    };
+    const during = Number((await election.runOnce('report', 1, run, ALONE))?.value);
+    assert.ok(before < during && during < (await term(other, ENDLESS)));
+    assert.deepEqual(said, []);
+  });
+
+  it('a lock that outlasts the run stays held until its release', async (t) => {
+    const shared = options();
+    const election = await started(t, shared);
+    const other = await started(t, { ...shared, candidate: false });
+    const lock = (await election.runOnce('report', 1, () => election.lock('report'), ALONE))?.value;
+    assert.equal(await other.withLock('report', never, { wait: 400 }), null);
+    assert.ok(lock?.check());
+    await lock?.release();
+    assert.deepEqual(await other.withLock('report', () => 1, ENDLESS), { value: 1 });
+  });
+
+  it('each member that a job refuses says so once', async (t) => {
+    const shared = options();
+    const members = [await started(t, shared)];
+    await members[0].whenLeader();
+    members.push(await started(t, shared));
+    const said = members.map(adviceOf);
+    const { open, opened } = gate();
+    for (const member of members) member.every('report', 100, () => opened, { retry: false });
+    await until(async () => (await members[1].jobs())[0]?.outcome === 'running');
+    for (const member of [...members, ...members])
+      assert.equal(await member.withLock('report', never), null);
+    open();
+    await until(() => said.every((lines) => lines.length > 0));
+    for (const lines of said) assert.match(lines.join('\n'), /^[^\n]*report$/);
+  });
+});
+
+it('concurrent parts of a run take turns, before a caller from outside', async (t) => {
+  const election = await started(t, inMemory());
+  const said = adviceOf(election);
+  const [began, queued] = [gate(), gate()];
+  /** @type {string[]} */
+  const steps = [];
+  const part = (/** @type {string} */ name, how = {}) =>
+    election.withLock(
+      'report',
+      () => (steps.push(name), sleep(5).then(() => steps.push(name))),
+      how,
+    );
+  const run = async () => {
+    began.open();
+    await queued.opened;
+    await Promise.all([part('a', ENDLESS), part('refused'), part('b', ENDLESS)]);
+  };
+  const ran = election.runOnce('report', 1, run, ALONE);
+  await began.opened;
+  const outside = part('outside', ENDLESS);
+  queued.open();
+  await Promise.all([ran, outside]);
+  assert.deepEqual(steps, ['a', 'a', 'b', 'b', 'outside', 'outside']);
+  assert.equal(said.length, 1);
+});
+
+it('an abandoned run loses the lock, so that the next run gets it', async (t) => {
+  const election = await started(t, inMemory({ drainLimit: 50 }));
+  election.on('warning', () => {});
+  const lost = gate();
+  const hang = () =>
+    election.withLock('report', async ({ signal }) => {
+      await once(signal, 'abort');
+      lost.open();
+      await new Promise(() => {});
+    });
+  await assert.rejects(election.runOnce('report', 0, hang, { ...ALONE, timeLimit: 50 }), {
+    code: 'CANCELLED',
+  });
+  await lost.opened;
+  await takesItsOwn(election);
+});
+
+it("a test election's run takes its name's lock", async (t) => {
+  const election = new TestElection();
+  t.after(() => election.stop());
+  await election.elect();
+  await takesItsOwn(election);
+});
+
+it("a partition's run takes its name's lock", async (t) => {
+  const group = new Partitions({ name: freshName(), url: 'memory:', partitions: 1 });
+  t.after(() => group.stop());
+  await group.start();
+  await group.election(0).whenLeader();
+  await takesItsOwn(group.election(0));
+});
+
+onMedia(['redis'], (place) => {
+  it("jobs and the application do not use up each other's locks", async (t) => {
+    const election = await started(t, {
+      name: freshName(),
+      url: place.url,
+      heartbeat: 30_000,
+      timeout: 300_000,
+    });
+    const { open, opened } = gate();
+    t.after(open);
+    const hold = (/** @type {number} */ n) => election.withLock(`key:${n}`, () => opened);
+    const calls = Array.from({ length: LOCKS_MAX - 1 }, (_, n) => hold(n));
+    const all = gate();
+    let running = 0;
+    const work = () => (++running > LOCKS_MAX && all.open(), opened);
+    const runs = Array.from({ length: LOCKS_MAX + 1 }, (_, n) =>
+      election.runOnce(`job:${n}`, 1, () => election.withLock(`job:${n}`, work), ALONE),
+    );
+    await Promise.race([all.opened, Promise.all(runs)]);
+    calls.push(hold(LOCKS_MAX));
+    await assert.rejects(election.withLock('one too many', never), { code: 'FULL' });
+    open();
+    assert.ok((await Promise.all([...calls, ...runs])).every(Boolean));
+  });
+});

@@ -61,7 +61,7 @@ async function ours() {
   const [service, scheduler] = [app.get(LeaderElectionService), app.get(LeaderScheduler)];
   let since = process.cpuUsage();
   addJobs((cronTime, timeZone, i) =>
-    scheduler.add(`digest:${i}`, cronTime, () => {}, { timeZone, overlap: 'skip' }),
+    scheduler.add(`digest:${i}`, cronTime, () => {}, { timeZone, overlap: 'skip', retry: false }),
   );
   const delays = monitorEventLoopDelay({ resolution: 10 });
   for await (const line of createInterface({ input: process.stdin })) {

@@ -92,7 +92,7 @@ async function start(adapter, options, said) {
       if (leader !== null) said.push(`leader ${leader.label}`);
     }
   }
-  decorate(Work, 'tick', LeaderCron('* * * * * *', { name: 'tick', catchUp: true }));
+  decorate(Work, 'tick', LeaderCron('* * * * * *', { name: 'tick', catchUp: true, retry: false }));
   decorate(Work, 'heard', OnEvent('interrex.elected'));
   decorate(Work, 'led', OnEvent('interrex.leader'));
   Injectable()(Work);
@@ -176,7 +176,9 @@ async function main() {
   assert.deepEqual(silence, ['leader one']);
   assert.deepEqual(said.slice(0, 2).sort(), ['elected true optional', 'leader one']);
   // It makes its timers with internals of this version of @nestjs/schedule.
-  leader.app.get(LeaderScheduler).add('added', '* * * * * *', () => said.push('added'));
+  leader.app
+    .get(LeaderScheduler)
+    .add('added', '* * * * * *', () => said.push('added'), { retry: false });
   await until('the added job runs', () => said.includes('added'));
   await Promise.all([leader.app.close(), follower.app.close()]);
 

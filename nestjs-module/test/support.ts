@@ -55,6 +55,14 @@ export function bootWith(
   return boot({ ...metadata, imports: [forRoot, ...(metadata.imports ?? [])] }, logger);
 }
 
+/** The message with which the startup fails. */
+export function refusalOf(metadata: ModuleMetadata): Promise<string> {
+  return bootWith({ name: uniqueName() }, metadata).then(
+    () => 'it has started',
+    (error: Error) => error.message,
+  );
+}
+
 export async function closeAll(): Promise<void> {
   await Promise.all(applications.splice(0).map((application) => application.close()));
 }

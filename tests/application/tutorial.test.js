@@ -94,7 +94,7 @@ test('the tutorial runs as printed', async (t) => {
       assert.equal(leader.lines(/^sent$/).length, leader.lines(SENDING).length);
     }
     assert.deepEqual(duplicates(invoices(instances)), []);
-    assert.match(await project.run(block(steps[4], 'sh')), /Invoices\.send.*done/);
+    assert.match(await project.run(block(steps[4], 'sh')), /invoices.*done/);
   });
 
   await t.test('telemetry goes nowhere but to the stand-in', () => {

@@ -23,7 +23,7 @@ console.log('process', process.pid);
 
 @Injectable()
 class Invoices {
-  @LeaderInterval(1000)
+  @LeaderInterval(1000, { name: 'work', retry: false })
   async send() {
     console.log('sending ${version}');
     await setTimeout(60_000);

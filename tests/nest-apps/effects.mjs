@@ -182,7 +182,7 @@ const EFFECTS = {
     await until(() => printed.length >= 1);
     for (app of all) {
       assert.match(await (await get('status')).text(), /<html/);
-      await until(async () => (await firstEvent('status')).includes('"Invoices.send"'));
+      await until(async () => (await firstEvent('status')).includes('"invoices"'));
     }
     const clients = all.map((one) => one.get(Reminders).redis);
     const leader = all.find((one) => one.get(LeaderElectionService).isLeader());

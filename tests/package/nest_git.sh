@@ -28,7 +28,7 @@ class Reports {
   }
 }
 const method = [Reports.prototype, 'send'];
-const decorators = [LeaderInterval(1000)];
+const decorators = [LeaderInterval(1000, { name: 'work', retry: false })];
 Object.defineProperty(...method, Reflect.decorate(decorators, ...method, Object.getOwnPropertyDescriptor(...method)));
 class Application {}
 const election = LeaderElectionModule.forRoot({ name: 'git', url: 'memory:', links: 'off' });

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mock } from 'node:test';
-import { Inject, Injectable, Logger, Module } from '@nestjs/common';
-import { LazyModuleLoader, NestFactory } from '@nestjs/core';
+import { Inject, Injectable, Module } from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
 import { ScheduleModule, SchedulerRegistry, Timeout } from '@nestjs/schedule';
 import {
   ForEachKey,
@@ -21,10 +21,10 @@ import { LeaderCron } from '@interrex/nestjs/schedule';
 import { CronTime } from 'cron';
 import type { JobRun, Leadership } from 'interrex';
 import {
-  boot,
   bootWith,
   closeAll,
   RecordingLogger,
+  refusalOf,
   startRedis,
   tick,
   until,
@@ -77,13 +77,13 @@ describe('every decorator', () => {
           return ['a'];
         }
         @Above
-        @LeaderCron(EACH_SECOND, { name: 'named', catchUp: true })
+        @LeaderCron(EACH_SECOND, { name: 'named', catchUp: true, retry: false })
         @Below
         async named() {
           this.#seen.add('named');
         }
         @Above
-        @LeaderCron(EACH_SECOND)
+        @LeaderCron(EACH_SECOND, { name: 'Work.unnamed', retry: false })
         @Below
         async unnamed() {
           this.#seen.add('unnamed');
@@ -188,7 +188,6 @@ describe('a @LeaderCron method', () => {
 
   it('gets its run only where that cannot turn a flag true', async () => {
     const logger = new RecordingLogger();
-    Logger.overrideLogger(logger);
     const given: Record<string, boolean> = {};
     const note = (name: string, argument: unknown) => void (given[name] = Boolean(argument));
     const Typed = Reflect.metadata('design:paramtypes', [Object]);
@@ -199,53 +198,43 @@ describe('a @LeaderCron method', () => {
     }
     @Injectable()
     class Work extends Base {
-      @LeaderCron(EACH_SECOND)
+      @LeaderCron(EACH_SECOND, { name: 'Work.inheriting', retry: false })
       @Typed
       async inheriting(it: JobRun) {
         this.process(it);
       }
-      @LeaderCron(EACH_SECOND)
+      @LeaderCron(EACH_SECOND, { name: 'Work.defaulted', retry: false })
       @Wrapped
       @Typed
       async defaulted(force /* by hand */ = false) {
         note('defaulted', force);
       }
-      @LeaderCron(EACH_SECOND)
-      @Wrapped
-      async untyped(everything?: boolean) {
-        note('untyped', everything);
-      }
-      @LeaderCron(EACH_SECOND)
-      @Typed
-      async union(everything: boolean | null) {
-        note('union', everything);
-      }
-      @LeaderCron(EACH_SECOND, { passRun: 'false' })
+      @LeaderCron(EACH_SECOND, { name: 'Work.refused', passRun: 'false', retry: false })
       async refused(run?: JobRun) {
         note('refused', run);
       }
-      @LeaderCron(EACH_SECOND)
+      @LeaderCron(EACH_SECOND, { name: 'Work.pattern', retry: false })
       @Wrapped
       async pattern({ signal }: JobRun) {
         note('pattern', signal);
       }
-      @LeaderCron(EACH_SECOND)
+      @LeaderCron(EACH_SECOND, { name: 'Work.read', retry: false })
       @Wrapped
       async read(it: JobRun) {
         note('read', it.signal);
       }
-      @LeaderCron(EACH_SECOND)
+      @LeaderCron(EACH_SECOND, { name: 'Work.typed', retry: false })
       @Wrapped
       @Typed
       async typed(jobRun: JobRun) {
         note('typed', jobRun);
       }
-      @LeaderCron(EACH_SECOND, { passRun: true })
+      @LeaderCron(EACH_SECOND, { name: 'Work.asked', passRun: true, retry: false })
       @Wrapped
       async asked(it: JobRun | null = null) {
         note('asked', it);
       }
-      @LeaderCron(EACH_SECOND)
+      @LeaderCron(EACH_SECOND, { name: 'Work.forwarding', retry: false })
       @Typed
       async forwarding(it: JobRun) {
         this.relay(it);
@@ -256,7 +245,20 @@ describe('a @LeaderCron method', () => {
       use({ signal }: JobRun) {
         note('forwarding', signal);
       }
-      @LeaderCron(EACH_SECOND)
+    }
+    @Injectable()
+    class Unclear {
+      @LeaderCron(EACH_SECOND, { name: 'untyped', retry: false })
+      @Wrapped
+      async untyped(everything?: boolean) {
+        note('untyped', everything);
+      }
+      @LeaderCron(EACH_SECOND, { name: 'union', retry: false })
+      @Typed
+      async union(everything: boolean | null) {
+        note('union', everything);
+      }
+      @LeaderCron(EACH_SECOND, { name: 'forwardingFlag', retry: false })
       @Typed
       async forwardingFlag(all: boolean | null) {
         this.repeat(all, 1);
@@ -268,7 +270,7 @@ describe('a @LeaderCron method', () => {
     }
     const metadata = { imports: [ScheduleModule.forRoot()], providers: [Work] };
     await bootWith({ name: uniqueName() }, metadata, logger);
-    await until('all have run', () => Object.keys(given).length === 11);
+    await until('all have run', () => Object.keys(given).length === 8);
     const receivers = Object.keys(given).filter((name) => given[name]);
     assert.deepEqual(receivers.sort(), [
       'asked',
@@ -278,14 +280,16 @@ describe('a @LeaderCron method', () => {
       'read',
       'typed',
     ]);
-    const warned = logger.lines.map((line) => /Work\.(\w+):.*passRun/.exec(line)?.[1]);
-    assert.deepEqual(warned, ['untyped', 'union', 'forwardingFlag']);
+    assert.deepEqual(logger.lines, []);
+    const message = await refusalOf({ imports: [ScheduleModule.forRoot()], providers: [Unclear] });
+    const refused = [...message.matchAll(/Unclear\.(\w+):\n.*passRun/g)].map(([, key]) => key);
+    assert.deepEqual(refused, ['untyped', 'union', 'forwardingFlag']);
   });
 
   it('shows its schedule to monitoring, and keeps a @Timeout beside it', async () => {
     @Injectable()
     class Work {
-      @LeaderCron(YEARLY, { name: 'yearly' })
+      @LeaderCron(YEARLY, { name: 'yearly', timeZone: 'UTC', retry: false })
       @Timeout('first', 60_000)
       async work() {}
     }
@@ -304,7 +308,7 @@ describe('a @LeaderCron method', () => {
   it('finds a timer that fires while it is being created', async () => {
     @Injectable()
     class Work {
-      @LeaderCron(YEARLY)
+      @LeaderCron(YEARLY, { name: 'Work.work', timeZone: 'UTC', retry: false })
       async work() {}
     }
     const getTimeout = mock.method(CronTime.prototype, 'getTimeout').mock;
@@ -324,7 +328,7 @@ describe('a @LeaderCron method', () => {
     });
     @Injectable()
     class Work {
-      @LeaderCron(EACH_SECOND, { name: 'work' })
+      @LeaderCron(EACH_SECOND, { name: 'work', retry: false })
       async work() {
         runs++;
       }
@@ -334,28 +338,6 @@ describe('a @LeaderCron method', () => {
       assert.equal(errors.length, 1, errors.join('\n'));
       assert.match(errors[0]!, pattern);
     }
-
-    it('without ScheduleModule', async () => {
-      await bootWith({ name: uniqueName() }, { providers: [Work] }, logger);
-      assertLogged(/Work\.work will not run: import ScheduleModule/);
-    });
-
-    it('without LeaderElectionModule', async () => {
-      await boot({ imports: [ScheduleModule.forRoot()], providers: [Work] }, logger);
-      assertLogged(/Work\.work will not run: import LeaderElectionModule/);
-    });
-
-    it('in a lazy module', async () => {
-      @Module({ providers: [Work] })
-      class Lazy {}
-      const app = await bootWith(
-        { name: uniqueName() },
-        { imports: [ScheduleModule.forRoot()] },
-        logger,
-      );
-      await app.get(LazyModuleLoader).load(() => Lazy);
-      assertLogged(/Work\.work will not run: its module was loaded lazily/);
-    });
 
     it('when its timer runs outside the registry', async () => {
       @Injectable()

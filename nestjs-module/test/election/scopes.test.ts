@@ -115,8 +115,8 @@ describe('@LeaderOnly says what is missing', () => {
   });
 
   for (const [name, decorator] of [
-    ['@LeaderCron', LeaderCron('0 3 * * *')],
-    ['@LeaderInterval', LeaderInterval(60_000)],
+    ['@LeaderCron', LeaderCron('0 3 * * *', { name: 'job', timeZone: 'UTC', retry: false })],
+    ['@LeaderInterval', LeaderInterval(60_000, { name: 'job', retry: false })],
   ] as const) {
     it(`and so does ${name}, under its own name`, async () => {
       @Injectable()

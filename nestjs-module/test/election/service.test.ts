@@ -87,7 +87,11 @@ describe('LeaderElectionService', () => {
       lead: [(it) => it.lead(() => 'ran'), 'ran'],
       tryLead: [(it) => it.tryLead(() => 'ran'), null],
       runOnce: [(it) => it.runOnce('job', 1, () => 'ran'), { value: 'ran' }],
-      every: [(it) => new Promise((ran) => it.every('job', 20, (run) => ran(run.attempt))), 1],
+      every: [
+        (it) =>
+          new Promise((ran) => it.every('job', 20, (run) => ran(run.attempt), { retry: false })),
+        1,
+      ],
       withLock: [(it) => it.withLock('key', () => 'ran'), { value: 'ran' }],
       lock: [async (it) => (await it.lock('key'))!.release(), undefined],
       lockHolder: [(it) => it.lockHolder('key'), null],

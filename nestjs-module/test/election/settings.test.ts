@@ -83,8 +83,10 @@ describe('options as strings', () => {
 
   it('that a decorator can not use are refused, and not ignored', () => {
     const decorate = (options: object) => () =>
-      LeaderCron('* * * * *', options)({}, 'job', { value: async () => {} });
-    assert.throws(decorate({ catchUp: 'true' }), /has catchUp, and no name/);
+      LeaderCron('* * * * *', { name: 'job', retry: false, ...options })({}, 'job', {
+        value: async () => {},
+      });
+    assert.throws(decorate({ catchUp: 'yes' }), /catchUp is "yes"/);
     assert.throws(decorate({ disabled: 'maybe' }), /disabled is "maybe"/);
     assert.throws(decorate({ disabled: 1 }), /disabled is 1: it must be true or false/);
     assert.throws(decorate({ retry: 'no' }), /retry is "no", but must be true or false/);

@@ -75,7 +75,7 @@ describe('a short-lived application', () => {
       constructor(@Inject(LeaderElectionService) given: LeaderElectionService) {
         service = given;
       }
-      @LeaderInterval(366 * 86_400_000, { name: 'export' })
+      @LeaderInterval(366 * 86_400_000, { name: 'export', retry: false })
       async export() {
         runs++;
       }

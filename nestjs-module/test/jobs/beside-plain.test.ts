@@ -42,6 +42,13 @@ const STORES: Record<string, () => Promise<Store>> = {
 
 const now = () => Date.now() / 1000;
 
+const OurCron = ((time, options) =>
+  LeaderCron(time, {
+    name: options!.name!,
+    disabled: options!.disabled!,
+    retry: false,
+  })) as typeof Cron;
+
 function metadataOf(release: Release, decorator: typeof Cron, runs: Run[]) {
   const providers = Object.entries(release).map(([job, setting]) => {
     const period = setting === 'disabled' ? 2 : setting;
@@ -65,7 +72,7 @@ async function compare(store: Store, successor: 'oldest' | 'newest', title: stri
   const [plain, ours]: [Run[], Run[]] = [[], []];
   const startOurs = async (release: Release) => {
     const options = { name, url: store.url, links: 'off', successor } as const;
-    const app = await bootWith(options, metadataOf(release, LeaderCron as typeof Cron, ours));
+    const app = await bootWith(options, metadataOf(release, OurCron, ours));
     await app.get(LeaderElectionService).whenCaughtUp();
     return app;
   };

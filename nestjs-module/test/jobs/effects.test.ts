@@ -14,13 +14,16 @@ const { assertEveryOptionHasRow, rowsOf, runRow } = createRequire(__filename)(
 
 interface Job {
   name: string;
-  options: { name?: true; election?: true };
+  options: { name?: true; election?: true; retry: boolean };
   period: number;
   expression: string;
   fn(run: JobRun): Promise<void>;
 }
 type Settings = { name: string; url: string };
-type Decorate = (job: Job, options: object) => ReturnType<typeof LeaderInterval>;
+type Decorate = (
+  job: Job,
+  options: { name: string; retry: boolean },
+) => ReturnType<typeof LeaderInterval>;
 
 const logger = new RecordingLogger();
 
@@ -44,20 +47,25 @@ const optionsOf = ({ options }: Job, { name }: Settings) => ({
   election: options.election && name,
 });
 
-/** A job called `Class.method` gets no `name`. */
+/** The expression of a row without a zone is in this host's. */
+function zoned<Options extends object>(options: Options): Options {
+  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+  return 'utcOffset' in options ? options : { timeZone, ...options };
+}
+
 function providerOf(job: Job, settings: Settings, decorate: Decorate) {
   class Reports {
     async work(run: JobRun) {
       await job.fn(run);
     }
   }
-  const method = job.name.split('.')[1];
-  const key = method ?? 'work';
   const descriptor = Object.getOwnPropertyDescriptor(Reports.prototype, 'work')!;
-  Object.defineProperty(Reports.prototype, key, descriptor);
-  const options = { ...optionsOf(job, settings), name: method ? undefined : job.name };
-  decorate(job, options)(Reports.prototype, key, descriptor);
-  Object.defineProperty(Reports.prototype, key, descriptor);
+  decorate(job, { ...optionsOf(job, settings), name: job.name })(
+    Reports.prototype,
+    'work',
+    descriptor,
+  );
+  Object.defineProperty(Reports.prototype, 'work', descriptor);
   return Reports;
 }
 
@@ -78,7 +86,7 @@ const scheduler = {
     const instance = await application(settings, jobs, { providers: [LeaderScheduler] });
     const jobTable = instance.app.get(LeaderScheduler);
     const add = (job: Job) =>
-      jobTable.add(job.name, job.expression, job.fn, optionsOf(job, settings));
+      jobTable.add(job.name, job.expression, job.fn, zoned(optionsOf(job, settings)));
     const remove = (job: Job) => {
       assert.ok(jobTable.names(optionsOf(job, settings)).includes(job.name));
       jobTable.remove(job.name, optionsOf(job, settings));
@@ -91,7 +99,7 @@ const scheduler = {
 const ENTRIES = [
   decorator(
     'LeaderCron',
-    (job, options) => LeaderCron(job.expression, options),
+    (job, options) => LeaderCron(job.expression, zoned(options)),
     () => [ScheduleModule.forRoot()],
   ),
   decorator(
@@ -108,7 +116,7 @@ const yearly = (options: object): Job => ({
   period: 365 * 86_400_000,
   expression: '0 0 1 1 *',
   fn: async () => {},
-  options,
+  options: { retry: false, ...options },
 });
 
 describe('the effects of job options', () => {
@@ -137,9 +145,8 @@ describe('the effects of job options', () => {
       it(`${entry.name}: ${name}`, () => results.get(`${entry.name}: ${name}`));
 
     it(`${entry.name}: every option has a row`, async () => {
-      // @LeaderCron only warns, where the others throw.
       const refusal = await entry.open(IN_MEMORY, [yearly({ unknown: 1 })]).then(
-        () => logger.lines.find((line) => line.includes('unknown option')),
+        () => 'it was accepted',
         (error: Error) => error.message,
       );
       assertEveryOptionHasRow(entry, refusal);

@@ -19,7 +19,7 @@ describe('periods', () => {
       async empty({ tick }: JobRun) {
         ticks.push(tick);
       }
-      @LeaderInterval(10, { disabled: true })
+      @LeaderInterval(10, { name: 'Trash.never', disabled: true, retry: false })
       async never() {
         ticks.push(0);
       }
@@ -70,7 +70,7 @@ describe('periods', () => {
     const ticks: number[] = [];
     @Injectable()
     class Work {
-      @LeaderInterval(100, { overlap: 'wait' })
+      @LeaderInterval(100, { name: 'Work.work', overlap: 'wait', retry: false })
       async work({ tick }: JobRun) {
         ticks.push(tick);
       }
@@ -88,7 +88,12 @@ describe('periods', () => {
     const runs = new Map<string, { tick: number; at: number }>();
     @Injectable()
     class Rates {
-      @LeaderCron('* * * * * *', { name: 'decorated', jitter: 1000, waitForCompletion: true })
+      @LeaderCron('* * * * * *', {
+        name: 'decorated',
+        jitter: 1000,
+        waitForCompletion: true,
+        retry: false,
+      })
       async fetch({ tick }: JobRun) {
         runs.set('decorated', { tick, at: Date.now() });
       }
@@ -96,7 +101,7 @@ describe('periods', () => {
     const metadata = { imports: [ScheduleModule.forRoot()], providers: [Rates, LeaderScheduler] };
     const app = await bootWith({ name: 'jittered' }, metadata);
     const note = ({ tick }: JobRun) => runs.set('added', { tick, at: Date.now() });
-    app.get(LeaderScheduler).add('added', '* * * * * *', note, { jitter: '60000' });
+    app.get(LeaderScheduler).add('added', '* * * * * *', note, { jitter: '60000', retry: false });
     await until('both have run', () => runs.size === 2);
     for (const { job, schedule } of await app.get(LeaderElectionService).jobs()) {
       const { tick, at } = runs.get(job)!;
@@ -107,21 +112,29 @@ describe('periods', () => {
 
   it('refuse bad arguments', () => {
     for (const [decorator, message] of [
-      [LeaderInterval('1h'), /the period is "1h"/],
+      [LeaderInterval('1h', { name: 'job', retry: false }), /the period is "1h"/],
       [LeaderInterval('trash', 100 as never), /\(100, { name: "trash" }\)/],
-      [LeaderInterval(0), /the period is 0/],
-      [LeaderInterval(100, { jitter: 101 }), /must not exceed the period/],
-      [LeaderInterval(100, { catchUp: true }), /no name/],
-      [LeaderInterval(100, { timeZone: 'UTC' } as object), /unknown option timeZone/],
-      [LeaderCron('* * * * *', { jitter: -1 }), /jitter is -1/],
-      [LeaderCron(new Date(), { jitter: 1 }), /requires a cron expression/],
+      [LeaderInterval(0, { name: 'job', retry: false }), /the period is 0/],
+      [
+        LeaderInterval(100, { name: 'job', jitter: 101, retry: false }),
+        /must not exceed the period/,
+      ],
+      [LeaderInterval(100, { timeZone: 'UTC' } as never), /unknown option timeZone/],
+      [LeaderCron('* * * * *', { name: 'job', jitter: -1, retry: false }), /jitter is -1/],
+      [
+        LeaderCron(new Date(), { name: 'job', jitter: 1, retry: false }),
+        /requires a cron expression/,
+      ],
     ] as const)
       assert.throws(() => decorator({}, 'job', { value: async () => {} }), message);
   });
 
   it('refuse a second timer on the method, in either order', async () => {
     for (const other of [Interval(60_000), Cron('0 0 * * *')]) {
-      const both = [other, LeaderInterval(60_000) as MethodDecorator] as const;
+      const both = [
+        other,
+        LeaderInterval(60_000, { name: 'job', retry: false }) as MethodDecorator,
+      ] as const;
       for (const [Upper, Lower] of [both, [both[1], both[0]] as const]) {
         @Injectable()
         class Trash {
@@ -153,7 +166,7 @@ describe('periods', () => {
     const logger = new RecordingLogger();
     await bootWith({ name: uniqueName() }, { providers: [Timers] }, logger);
     const [clean, seed, ...others] = logger.lines;
-    assert.match(clean!, /Timers.clean .*@LeaderInterval\(60000\)/);
+    assert.match(clean!, /Timers.clean .*@LeaderInterval\(60000, /);
     assert.match(seed!, /Timers.seed .*once per release/);
     assert.deepEqual(others, []);
   });

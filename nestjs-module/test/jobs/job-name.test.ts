@@ -16,17 +16,17 @@ import { boot, bootWith, closeAll, startRedis, uniqueName, until } from '../supp
 class Reports {
   readonly seen = new Set<string>();
 
-  @LeaderCron('* * * * * *', { name: 'cron' })
+  @LeaderCron('* * * * * *', { name: 'cron', retry: false })
   async cron(run: JobRun) {
     await this.note(run);
   }
 
-  @LeaderInterval(1000)
+  @LeaderInterval(1000, { name: 'period', retry: false })
   async period(run: JobRun) {
     await this.note(run);
   }
 
-  @LeaderCron('0 0 1 1 *', { name: 'yearly', overlap: 'skip' })
+  @LeaderCron('0 0 1 1 *', { name: 'yearly', overlap: 'skip', timeZone: 'UTC', retry: false })
   async yearly(run: JobRun) {
     await this.note(run);
   }
@@ -45,7 +45,7 @@ describe("a job's name", () => {
     const app = await bootWith({ name: uniqueName(), url }, metadata);
     const { seen } = app.get(Reports);
     await until('both have run', () => seen.size === 2);
-    assert.deepEqual([...seen].sort(), ['Reports.period Reports.period', 'cron cron']);
+    assert.deepEqual([...seen].sort(), ['cron cron', 'period period']);
     return app;
   }
 

@@ -24,7 +24,7 @@ async function instance(
   const ticks: number[] = [];
   @Injectable()
   class Work {
-    @LeaderCron(expression, { ...options, timeZone: 'UTC' })
+    @LeaderCron(expression, { retry: false, ...options, timeZone: 'UTC' })
     async work(run: JobRun) {
       ticks.push(run.tick);
     }
@@ -129,9 +129,12 @@ describe('a @LeaderCron method that is registered twice', () => {
     @Injectable()
     class Sync {
       constructor(@Inject(Client) private readonly client: Client) {}
-      @LeaderCron(EACH_SECOND)
+      get job() {
+        return `${this.constructor.name} ${this.client.region.name}`;
+      }
+      @LeaderCron(EACH_SECOND, { name: (it: Sync) => it.job, retry: false })
       async run(run?: JobRun) {
-        runs.push([run!.tick, `${this.constructor.name} ${this.client.region.name}`]);
+        runs.push([run!.tick, run!.job!]);
       }
     }
     const { imports = [], providers = [] } = layout(Sync);
@@ -162,7 +165,7 @@ describe('a @LeaderCron method that is registered twice', () => {
     assert.match(logged, /^warn @LeaderCron on Sync\.run: the class is provided 2 times/);
   });
 
-  it('runs for each subclass, and for each configuration of a class, of which it warns', async () => {
+  it('runs for each subclass, and for each configuration of a class, under the name that its function gives', async () => {
     const [runs, logged] = await runsOf((Sync) => {
       class Orders extends Sync {}
       class Stock extends Sync {}
@@ -172,9 +175,6 @@ describe('a @LeaderCron method that is registered twice', () => {
       };
     });
     assert.deepEqual(runs, ['Orders eu', 'Stock eu', 'Sync eu', 'Sync us']);
-    assert.match(
-      logged,
-      /^warn @LeaderCron on Sync\.run: [^@]*every tick, as 'Sync\.run #2'[^@]*$/,
-    );
+    assert.equal(logged, '');
   });
 });

@@ -13,7 +13,7 @@ describe('@LeaderCron with a late timer', () => {
     let calls = 0;
     @Injectable()
     class Work {
-      @LeaderCron('0 0 1 1 *', { name: 'yearly' })
+      @LeaderCron('0 0 1 1 *', { name: 'yearly', timeZone: 'UTC', retry: false, overlap: 'allow' })
       async yearly() {
         calls++;
       }
@@ -30,7 +30,7 @@ describe('@LeaderCron with a late timer', () => {
     job.start();
     await until('the timer has fired', () => job.lastDate() !== null);
 
-    await job.fireOnTick();
+    await job.fireOnTick(); // with 'allow' no call waits for a lock, so a second one would be counted
     await app.close();
     assert.equal(calls, 1);
   });

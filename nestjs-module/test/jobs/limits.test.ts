@@ -33,14 +33,19 @@ describe('the limits of a job', () => {
   it('include no retryDelay without attempts', () => {
     assert.throws(
       () =>
-        LeaderInterval(100, { retry: true, retryDelay: 5 })({}, 'work', { value: async () => {} }),
+        LeaderInterval(100, { name: 'job', retry: true, retryDelay: 5 })({}, 'work', {
+          value: async () => {},
+        }),
       /work: retryDelay has no effect without attempts/,
     );
   });
 
   it('are named in the refusal of retry: 3', () => {
     assert.throws(
-      () => LeaderInterval(100, { retry: 3 as never })({}, 'work', { value: async () => {} }),
+      () =>
+        LeaderInterval(100, { name: 'job', retry: 3 as never })({}, 'work', {
+          value: async () => {},
+        }),
       /work: retry is 3, but .*use attempts/,
     );
   });
@@ -53,7 +58,7 @@ describe('a @LeaderCron method that throws', () => {
     let runs = 0;
     @Injectable()
     class Work {
-      @LeaderCron('* * * * * *', { name: 'export' })
+      @LeaderCron('* * * * * *', { name: 'export', retry: false })
       async work() {
         if (++runs === 1) throw new Error('bad gateway');
       }

@@ -24,9 +24,9 @@ describe('a new job option', () => {
   it('is converted, and reaches the runs of every kind of job', async () => {
     @Injectable()
     class Work {
-      @LeaderCron('* * * * * *', { name: 'cron', weight: '1' })
+      @LeaderCron('* * * * * *', { name: 'cron', weight: '1', retry: false })
       async cron() {}
-      @LeaderInterval(100, { name: 'interval', weight: '2' })
+      @LeaderInterval(100, { name: 'interval', weight: '2', retry: false })
       async interval() {}
     }
     const app = await bootWith(
@@ -41,9 +41,11 @@ describe('a new job option', () => {
       if (ran) weights[job] = options?.weight;
       return ran;
     };
-    app.get(LeaderScheduler).add('added', '* * * * * *', () => {}, { weight: '3' });
-    app.get(LeaderScheduler).add('manual', '0 0 29 2 *', () => {}, { weight: '4' });
-    election.every('every', 100, () => {}, { weight: '5' });
+    app.get(LeaderScheduler).add('added', '* * * * * *', () => {}, { weight: '3', retry: false });
+    app
+      .get(LeaderScheduler)
+      .add('manual', '0 0 29 2 *', () => {}, { weight: '4', timeZone: 'UTC', retry: false });
+    election.every('every', 100, () => {}, { weight: '5', retry: false });
     await election.runNow('manual');
     await until('each job has run', () => Object.keys(weights).length === 5);
     assert.deepEqual(weights, { cron: 1, interval: 2, added: 3, manual: 4, every: 5 });
@@ -63,7 +65,9 @@ describe('a new job option', () => {
 
   it('is refused by name', () => {
     const decorate = (weight: number | string) => () =>
-      LeaderInterval(100, { weight })({}, 'work', { value: async () => {} });
+      LeaderInterval(100, { name: 'job', weight, retry: false })({}, 'work', {
+        value: async () => {},
+      });
     assert.throws(decorate(0), /Object.work: weight is 0, but must be a number above 0/);
     assert.throws(decorate('heavy'), /weight must be a number above 0, not "heavy"/);
   });

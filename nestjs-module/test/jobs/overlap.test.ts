@@ -29,7 +29,10 @@ const EACH_SECOND = '* * * * * *';
 const YEARLY = '0 0 1 1 *';
 
 /** Instances of one election, with a job whose runs last until `release()`. */
-function exporters(expression: string, options: LeaderCronOptions) {
+function exporters(
+  expression: string,
+  options: Pick<LeaderCronOptions, 'overlap' | 'waitForCompletion' | 'retry'>,
+) {
   const name = uniqueName();
   const runs: { label: string; run: JobRun }[] = [];
   const logger = new RecordingLogger(); // Nest has one for all applications
@@ -39,7 +42,12 @@ function exporters(expression: string, options: LeaderCronOptions) {
   async function start(label: string) {
     @Injectable()
     class Export {
-      @LeaderCron(expression, { ...options, name: 'export' })
+      @LeaderCron(expression, {
+        timeZone: 'UTC',
+        ...options,
+        name: 'export',
+        retry: options.retry ?? false,
+      })
       async write(run?: JobRun) {
         runs.push({ label, run: run! });
         state.most = Math.max(state.most, ++state.running);
@@ -148,8 +156,8 @@ describe('a @LeaderCron job that must not overlap', () => {
     assert.equal(await written, 'written');
   });
 
-  for (const options of [{ overlap: 'wait' }, { retry: true }] as const) {
-    it(`with ${Object.keys(options)[0]} makes a call wait for a former leader's run`, async () => {
+  for (const options of [{ overlap: 'wait' }, { retry: true }, { retry: false }] as const) {
+    it(`with ${JSON.stringify(options)} makes a call wait for a former leader's run`, async () => {
       const job = exporters(YEARLY, options);
       const first = await job.start('first');
       await first.service.whenLeader();
@@ -169,7 +177,7 @@ describe('a @LeaderCron job that must not overlap', () => {
   it('lets its method call itself, in the testing module too', async () => {
     @Injectable()
     class Pages {
-      @LeaderCron(YEARLY, { overlap: 'wait' })
+      @LeaderCron(YEARLY, { name: 'Pages.read', overlap: 'wait', timeZone: 'UTC', retry: false })
       async read(page = 1): Promise<number> {
         return page < 3 ? this.read(page + 1) : page;
       }
@@ -183,7 +191,7 @@ describe('a @LeaderCron job that must not overlap', () => {
     const client = new Redis(server.url);
     @Injectable()
     class Export {
-      @LeaderCron(YEARLY, { name: 'export', overlap: 'wait' })
+      @LeaderCron(YEARLY, { name: 'export', overlap: 'wait', timeZone: 'UTC', retry: false })
       async write() {
         await client.del(await client.keys('*.lock.export*'));
         await until('the lock is lost', () => lock.aborted);
@@ -212,7 +220,12 @@ describe('a @LeaderCron job that must not overlap', () => {
   });
 
   it('refuses an unknown policy', () => {
-    const decorate = LeaderCron(YEARLY, { overlap: 'queue' });
+    const decorate = LeaderCron(YEARLY, {
+      name: 'job',
+      overlap: 'queue',
+      timeZone: 'UTC',
+      retry: false,
+    });
     assert.throws(() => decorate({}, 'job', { value: async () => {} }), {
       name: 'TypeError',
       message: /overlap is "queue", but must be 'allow', 'skip' or 'wait'/,
@@ -227,17 +240,17 @@ describe('the running work', () => {
     const seen = new Map<string, unknown[]>();
     @Injectable()
     class Work {
-      @LeaderCron(EACH_SECOND)
+      @LeaderCron(EACH_SECOND, { name: 'Work.run', retry: false })
       async run(run: JobRun) {
         await tick();
         const { tick: due, attempt, leadership, signal } = run;
         seen.set('run', [current() === run, due % 1000, attempt, signal === leadership.signal]);
       }
-      @LeaderCron(EACH_SECOND)
+      @LeaderCron(EACH_SECOND, { name: 'Work.defaulted', retry: false })
       async defaulted(force = false) {
         seen.set('defaulted', [force, current()?.attempt]);
       }
-      @LeaderCron(EACH_SECOND)
+      @LeaderCron(EACH_SECOND, { name: 'Work.typed', retry: false })
       @Reflect.metadata('design:paramtypes', [Date])
       async typed(day?: Date) {
         seen.set('typed', [day]);
@@ -274,7 +287,7 @@ describe('the running work', () => {
       only(leadership: Leadership) {
         return isCurrent(leadership);
       }
-      @LeaderCron(YEARLY)
+      @LeaderCron(YEARLY, { name: 'Work.called', timeZone: 'UTC', retry: false })
       async called(run?: JobRun) {
         return current() === run && isCurrent(run!.leadership);
       }

@@ -44,7 +44,7 @@ describe('open ticks', () => {
   it('are taken over by a standby whose timer was deleted and added again', async () => {
     @Injectable()
     class Work {
-      @LeaderCron('* * * * * *', { name: 'export', overlap: 'wait' })
+      @LeaderCron('* * * * * *', { name: 'export', overlap: 'wait', retry: false })
       async work(run: JobRun) {
         await hangOnce(run);
       }
@@ -77,7 +77,7 @@ describe('open ticks', () => {
       const boot = (more: object) => {
         @Injectable()
         class Work {
-          @LeaderCron('* * * * * *', { name: 'export', overlap: 'wait', ...more })
+          @LeaderCron('* * * * * *', { retry: false, name: 'export', overlap: 'wait', ...more })
           async work({ tick, attempt }: JobRun) {
             runs.push([tick, attempt]);
           }

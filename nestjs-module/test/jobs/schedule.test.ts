@@ -1,7 +1,7 @@
 /** `@LeaderCron`: where a tick runs, and what becomes of one that nobody was there for. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { Injectable, Scope, SetMetadata } from '@nestjs/common';
+import { Injectable, SetMetadata } from '@nestjs/common';
 import { Interval, ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import {
   getElectionToken,
@@ -37,7 +37,7 @@ describe('@LeaderCron', () => {
       @Injectable()
       class Work {
         @SetMetadata('above', 1)
-        @LeaderCron(EACH_SECOND, { name: 'work' })
+        @LeaderCron(EACH_SECOND, { name: 'work', retry: false })
         @SetMetadata('below', 2)
         async work() {
           say('begins');
@@ -79,11 +79,11 @@ describe('@LeaderCron', () => {
         constructor(@InjectElection() election: Election) {
           if (onElected) election.on('elected', () => void onElected(election));
         }
-        @LeaderCron(expression, { name: 'reports', timeZone: 'UTC', catchUp: true })
+        @LeaderCron(expression, { name: 'reports', timeZone: 'UTC', catchUp: true, retry: false })
         async reports() {
           calls.push(label);
         }
-        @LeaderCron('0 0 1 1 *', { name: 'yearly', catchUp: true })
+        @LeaderCron('0 0 1 1 *', { name: 'yearly', catchUp: true, timeZone: 'UTC', retry: false })
         async yearly() {
           calls.push('yearly');
         }
@@ -133,7 +133,7 @@ describe('@LeaderCron', () => {
     const calls: number[] = [];
     @Injectable()
     class Reports {
-      @LeaderCron('0 0 1 1 *', { name: 'reports', catchUp: true })
+      @LeaderCron('0 0 1 1 *', { name: 'reports', catchUp: true, timeZone: 'UTC', retry: false })
       async reports() {
         calls.push(Date.now());
       }
@@ -157,7 +157,7 @@ describe('@LeaderCron', () => {
     const name = uniqueName();
     @Injectable()
     class Work {
-      @LeaderCron(EACH_SECOND, { name: 'work', catchUp: true })
+      @LeaderCron(EACH_SECOND, { name: 'work', catchUp: true, retry: false })
       async work() {
         seconds.push(Math.floor(Date.now() / 1000));
       }
@@ -176,7 +176,7 @@ describe('@LeaderCron', () => {
     let calls = 0;
     @Injectable()
     class Work {
-      @LeaderCron(EACH_SECOND, { name: 'work', catchUp: true, election: 'reports' })
+      @LeaderCron(EACH_SECOND, { name: 'work', catchUp: true, election: 'reports', retry: false })
       async work() {
         calls++;
       }
@@ -203,7 +203,7 @@ describe('@LeaderCron', () => {
   it('with catchUp is no cron of a subclass that has the method anew without it', async () => {
     const calls: string[] = [];
     class Work {
-      @LeaderCron(EACH_SECOND, { name: 'work', catchUp: true })
+      @LeaderCron(EACH_SECOND, { name: 'work', catchUp: true, retry: false })
       async work() {
         calls.push('work');
       }
@@ -232,7 +232,7 @@ describe('@LeaderCron', () => {
   it('with catchUp has nothing to say where the jobs are not there yet, or switched off', async () => {
     @Injectable()
     class Work {
-      @LeaderCron(EACH_SECOND, { name: 'work', catchUp: true })
+      @LeaderCron(EACH_SECOND, { name: 'work', catchUp: true, retry: false })
       async work() {}
     }
     for (const cronJobs of [true, false]) {
@@ -254,7 +254,7 @@ describe('@LeaderCron', () => {
     async function instance(label: string) {
       @Injectable()
       class Work {
-        @LeaderCron(EACH_SECOND, { retry: true })
+        @LeaderCron(EACH_SECOND, { name: 'Work.work', retry: true })
         async work({ signal }: JobRun) {
           runs.push(label);
           if (label === 'first') await once(signal, 'abort');
@@ -282,7 +282,7 @@ describe('@LeaderCron', () => {
     const ticks: number[] = [];
     @Injectable()
     class Work {
-      @LeaderCron(EACH_SECOND, { retry: true })
+      @LeaderCron(EACH_SECOND, { name: 'Work.work', retry: true })
       async work({ tick }: JobRun) {
         ticks.push(tick);
       }
@@ -305,7 +305,7 @@ describe('@LeaderCron', () => {
       const ticks: number[] = [];
       @Injectable()
       class Work {
-        @LeaderCron(EACH_SECOND, options)
+        @LeaderCron(EACH_SECOND, { name: 'work', retry: false, ...options })
         async work({ tick }: JobRun) {
           ticks.push(tick);
         }
@@ -322,13 +322,13 @@ describe('@LeaderCron', () => {
     });
   }
 
-  describe('without retry, ticks that a blocked timer dropped', () => {
+  describe("with overlap: 'allow' and no retry, ticks that a blocked timer dropped", () => {
     /** Returns how many ticks never ran. `before` may hand over to a member that lacks the job. */
     async function lostTicks(before: (own: Election, other: Election) => unknown, catchUp = false) {
       const ticks: number[] = [];
       @Injectable()
       class Work {
-        @LeaderCron(EACH_SECOND, { name: 'work', catchUp })
+        @LeaderCron(EACH_SECOND, { name: 'work', catchUp, retry: false, overlap: 'allow' })
         async work({ tick }: JobRun) {
           ticks.push(tick);
         }
@@ -368,11 +368,11 @@ describe('@LeaderCron', () => {
     const provider = (label: string) => {
       @Injectable()
       class Work {
-        @LeaderCron(EACH_SECOND)
+        @LeaderCron(EACH_SECOND, { name: label, retry: false })
         async work() {
           calls.push(label);
         }
-        @LeaderCron('0 0 1 1 *', { name: `yearly ${label}` })
+        @LeaderCron('0 0 1 1 *', { name: `yearly ${label}`, timeZone: 'UTC', retry: false })
         async yearly() {
           calls.push('yearly');
         }
@@ -383,7 +383,7 @@ describe('@LeaderCron', () => {
     const app = await bootWith({ name: uniqueName() }, metadata);
     await until('both tick', () => calls.includes('a') && calls.includes('b'));
     const records = await app.get(LeaderElectionService).election.jobs();
-    const expected = ['Work.work', 'Work.work #2', 'yearly a', 'yearly b'];
+    const expected = ['a', 'b', 'yearly a', 'yearly b'];
     assert.deepEqual(records.map(({ job }) => job).sort(), expected);
     const job = app.get(SchedulerRegistry).getCronJob('yearly a');
     await Promise.all([job.fireOnTick(), job.fireOnTick()]);
@@ -393,16 +393,8 @@ describe('@LeaderCron', () => {
   it('refuses what it can not do', async () => {
     const refused = (decorate: () => unknown, rule: RegExp) => assert.throws(decorate, rule);
     refused(() => {
-      class Unnamed {
-        // @ts-expect-error: there is nothing to remember it under
-        @LeaderCron(EACH_SECOND, { catchUp: true })
-        async work() {}
-      }
-      return Unnamed;
-    }, /@LeaderCron on Unnamed\.work has catchUp, and no name/);
-    refused(() => {
       class Once {
-        @LeaderCron(new Date(), { catchUp: true, name: 'once' })
+        @LeaderCron(new Date(), { catchUp: true, name: 'once', retry: false })
         async work() {}
       }
       return Once;
@@ -410,7 +402,7 @@ describe('@LeaderCron', () => {
     refused(() => {
       class Getter {
         // @ts-expect-error: no method
-        @LeaderCron(EACH_SECOND)
+        @LeaderCron(EACH_SECOND, { name: 'Getter.work', retry: false })
         get work() {
           return 1;
         }
@@ -419,49 +411,28 @@ describe('@LeaderCron', () => {
     }, /@LeaderCron is applied to work, which is not an instance method/);
     class Plain {
       // @ts-expect-error: it returns no promise
-      @LeaderCron(EACH_SECOND)
+      @LeaderCron(EACH_SECOND, { name: 'Plain.work', retry: false })
       work() {}
     }
     assert.ok(Plain);
     class Null {
-      // @ts-expect-error: JavaScript doesn't mind, and it says nothing
+      // @ts-expect-error: in JavaScript, the startup refuses it
       @LeaderCron(EACH_SECOND, null)
       async work() {}
     }
     assert.ok(Null);
   });
 
-  it('says what is missing: a scheduler, an election, a scope with one instance', async () => {
-    @Injectable()
-    class Work {
-      @LeaderCron(EACH_SECOND, { name: 'work', catchUp: true })
-      async work() {}
-    }
-    const logger = new RecordingLogger();
-    await bootWith({ name: uniqueName() }, { providers: [Work] }, logger);
-    await until('it is logged', () => /import ScheduleModule/.test(logger.lines.join()));
-
+  it('says which election is missing', async () => {
     @Injectable()
     class Lost {
-      @LeaderCron(EACH_SECOND, { election: 'nobody' })
+      @LeaderCron(EACH_SECOND, { name: 'Lost.work', election: 'nobody', retry: false })
       async work() {}
     }
     const imports = [ScheduleModule.forRoot()];
     await assert.rejects(
       bootWith({ name: uniqueName() }, { imports, providers: [Lost] }),
       /Lost\.work names the election 'nobody'/,
-    );
-
-    @Injectable({ scope: Scope.REQUEST })
-    class PerRequest {
-      @LeaderCron(EACH_SECOND)
-      async work() {}
-    }
-    const told = new RecordingLogger();
-    await bootWith({ name: uniqueName() }, { imports, providers: [PerRequest] }, told);
-    assert.match(
-      told.lines.join(),
-      /error @LeaderCron on PerRequest\.work is never called: PerRequest is request-scoped/,
     );
   });
 });

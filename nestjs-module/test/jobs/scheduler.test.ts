@@ -36,7 +36,7 @@ describe('LeaderScheduler', () => {
     await first.service.whenLeader();
     const second = await instance(name);
     const add = (scheduler: LeaderScheduler, label: string) =>
-      scheduler.add('digest', EACH_SECOND, (run) => runs.push([label, run.tick]));
+      scheduler.add('digest', EACH_SECOND, (run) => runs.push([label, run.tick]), { retry: false });
     add(first.scheduler, 'first');
     add(second.scheduler, 'replaced');
     await until('it runs', () => runs.length > 0);
@@ -52,14 +52,19 @@ describe('LeaderScheduler', () => {
   it('lists a job at once, changes its schedule, logs its errors and removes it', async () => {
     const { scheduler, recorded, logger } = await instance(uniqueName());
     const ticks = { removed: [] as number[], kept: [] as number[] };
-    scheduler.add('digest', YEARLY, () => {}, { timeZone: 'Europe/Vienna' });
+    scheduler.add('digest', YEARLY, () => {}, { timeZone: 'Europe/Vienna', retry: false });
     const listed = await recorded(() => true);
     assert.deepEqual([listed.outcome, listed.schedule], ['none', `${YEARLY} Europe/Vienna`]);
-    scheduler.add('digest', EACH_SECOND, (run) => {
-      ticks.removed.push(run.tick);
-      throw new Error('no mail server');
-    });
-    scheduler.add('kept', EACH_SECOND, (run) => ticks.kept.push(run.tick));
+    scheduler.add(
+      'digest',
+      EACH_SECOND,
+      (run) => {
+        ticks.removed.push(run.tick);
+        throw new Error('no mail server');
+      },
+      { retry: false },
+    );
+    scheduler.add('kept', EACH_SECOND, (run) => ticks.kept.push(run.tick), { retry: false });
     await recorded(({ outcome }) => outcome === 'failed');
     assert.match(
       logger.lines[0]!,
@@ -77,7 +82,8 @@ describe('LeaderScheduler', () => {
     const { scheduler, service } = await instance(uniqueName());
     await service.whenLeader();
     const requests = mock.method(service.election, 'runOnce').mock;
-    for (let i = 0; i < 500; i++) scheduler.add(`digest:${i}`, YEARLY, () => {});
+    for (let i = 0; i < 500; i++)
+      scheduler.add(`digest:${i}`, YEARLY, () => {}, { timeZone: 'UTC', retry: false });
     while ((await service.jobs()).length < 500)
       await new Promise((resolve) => setTimeout(resolve, 20));
     assert.equal(requests.callCount(), 0);
@@ -88,7 +94,10 @@ describe('LeaderScheduler', () => {
     let finish = () => {};
     const finished = new Promise<void>((resolve) => (finish = resolve));
     const useFactory = (scheduler: LeaderScheduler) =>
-      scheduler.add('export', EACH_SECOND, () => (runs++, finished), { overlap: 'skip' });
+      scheduler.add('export', EACH_SECOND, () => (runs++, finished), {
+        overlap: 'skip',
+        retry: false,
+      });
     const providers = [{ provide: 'early', useFactory, inject: [LeaderScheduler] }];
     const { recorded } = await instance(uniqueName(), { providers });
     assert.equal((await recorded(({ skips }) => skips > 0 || runs > 1)).outcome, 'running');
@@ -99,22 +108,25 @@ describe('LeaderScheduler', () => {
   it('refuses a bad argument, and keeps the job that it had', async () => {
     @Injectable()
     class Work {
-      @LeaderCron(YEARLY, { name: 'yearly' })
+      @LeaderCron(YEARLY, { name: 'yearly', timeZone: 'UTC', retry: false })
       async work() {}
     }
     const metadata = { imports: [ScheduleModule.forRoot()], providers: [Work] };
     const { scheduler } = await instance(uniqueName(), metadata);
     let runs = 0;
-    scheduler.add('digest', EACH_SECOND, () => runs++);
+    scheduler.add('digest', EACH_SECOND, () => runs++, { retry: false });
     const fn = () => {};
+    const options = { timeZone: 'UTC', retry: false };
     const refusals: [unknown[], RegExp][] = [
       [['', YEARLY, fn], /the name must be/],
       [['a\nb', YEARLY, fn], /the name must be/],
       [['yearly', YEARLY, fn], /a @LeaderCron method already has this name/],
-      [['digest', 'daily', fn], /cannot schedule "daily"/],
-      [['digest', '0 0 30 2 *', fn], /cannot schedule "0 0 30 2 \*"/],
-      [['digest', null, fn], /cannot schedule null/],
-      [['digest', YEARLY, fn, { timeZone: 'Mars' }], /in the time zone "Mars"/],
+      [['digest', 'daily', fn, options], /cannot schedule "daily"/],
+      [['digest', '0 0 30 2 *', fn, options], /cannot schedule "0 0 30 2 \*"/],
+      [['digest', null, fn, options], /cannot schedule null/],
+      [['digest', YEARLY, fn, { ...options, timeZone: 'Mars' }], /in the time zone "Mars"/],
+      [['digest', YEARLY, fn], /depend on the time zone.*Add retry: true/],
+      [['digest', EACH_SECOND, fn, { attempts: 2, retry: false }], /remove one/],
       [['digest', YEARLY, null], /must be a function/],
       [['digest', YEARLY, fn, { overlap: 'queue' }], /overlap is "queue"/],
       [['digest', YEARLY, fn, { timezone: 'UTC' }], /unknown option timezone/],

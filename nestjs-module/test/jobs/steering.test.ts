@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { LeaderElectionService } from '@interrex/nestjs';
 import { LeaderCron, LeaderScheduler } from '@interrex/nestjs/schedule';
@@ -20,7 +20,7 @@ async function instance(
 ) {
   @Injectable()
   class Jobs {
-    @LeaderCron(time, { name: 'export', catchUp: true, overlap })
+    @LeaderCron(time, { name: 'export', catchUp: true, overlap, timeZone: 'UTC', retry: false })
     async run(run: JobRun) {
       await work(run);
     }
@@ -71,7 +71,7 @@ describe('steering a job', () => {
         await this.refresh();
       }
 
-      @LeaderCron(YEARLY)
+      @LeaderCron(YEARLY, { name: 'Rates.refresh', timeZone: 'UTC', retry: false })
       async refresh() {
         runs++;
       }
@@ -99,7 +99,7 @@ describe('steering a job', () => {
         await assert.rejects(this.service.runNow('rates', { tick: -1 }), TypeError);
       }
 
-      @LeaderCron(YEARLY, { name: 'rates' })
+      @LeaderCron(YEARLY, { name: 'rates', timeZone: 'UTC', retry: false })
       async refresh() {
         runners.push(this.service.id);
       }
@@ -172,17 +172,6 @@ describe('steering a job', () => {
     assert.match(logger.lines[0]!, /^warn job "export": a call was skipped.*runNow\("export"\)/);
   });
 
-  it('warns of an option that no cron knows', () => {
-    const logger = new RecordingLogger();
-    Logger.overrideLogger(logger);
-    const options = { name: 'export', overlapp: 'skip' };
-    class Jobs {
-      @LeaderCron(YEARLY, options)
-      async run() {}
-    }
-    assert.match(logger.lines.join(), new RegExp(`${Jobs.name}.run: unknown option overlapp`));
-  });
-
   it('gives a manual run that waits for its turn to the next leader, unless it has timed out', async () => {
     const name = uniqueName();
     const runs: string[] = [];
@@ -193,7 +182,9 @@ describe('steering a job', () => {
     both.push(await instance(name, () => {}, YEARLY));
     both.forEach(({ app }, index) => {
       const work = () => (runs.push(`on ${index}`), finished);
-      app.get(LeaderScheduler).add('digest', YEARLY, work, { overlap: 'wait' });
+      app
+        .get(LeaderScheduler)
+        .add('digest', YEARLY, work, { overlap: 'wait', timeZone: 'UTC', retry: false });
     });
     const { service } = both[1]!;
     await service.runNow('digest');

@@ -28,7 +28,7 @@ describe('a tracker that instruments @Interval', () => {
   afterEach(closeAll);
 
   class Work {
-    @LeaderInterval(366 * 86_400_000, { name: 'job' }) async job() {
+    @LeaderInterval(366 * 86_400_000, { name: 'job', retry: false }) async job() {
       throw new Error('planned');
     }
   }

@@ -35,19 +35,19 @@ describe('onError', () => {
       throw new Error(work);
     };
     class Work {
-      @LeaderCron(EACH_SECOND)
+      @LeaderCron(EACH_SECOND, { name: 'Work.cron', retry: false })
       async cron() {
         failOnce('job Work.cron');
       }
-      @LeaderCron(YEARLY, { name: 'fired' })
+      @LeaderCron(YEARLY, { name: 'fired', timeZone: 'UTC', retry: false })
       async fired() {
         failOnce('job fired');
       }
-      @LeaderCron(YEARLY)
+      @LeaderCron(YEARLY, { name: 'Work.called', timeZone: 'UTC', retry: false })
       async called({ attempt }: JobRun) {
         throw new Error(`for the caller of attempt ${attempt}`);
       }
-      @LeaderInterval(1000)
+      @LeaderInterval(1000, { name: 'Work.interval', retry: false })
       async interval() {
         failOnce('job Work.interval');
       }
@@ -98,7 +98,9 @@ describe('onError', () => {
     const app = await LeaderElectionTestingModule.override(builder, { leads: true }).compile();
     try {
       await app.init();
-      app.get(LeaderScheduler).add('added', EACH_SECOND, () => failOnce('job added'));
+      app
+        .get(LeaderScheduler)
+        .add('added', EACH_SECOND, () => failOnce('job added'), { retry: false });
       await app.get(SchedulerRegistry).getCronJob('fired').fireOnTick();
       await assert.rejects(
         LeaderElectionTestingModule.runJob(app.get(Work), 'called'),
@@ -130,7 +132,7 @@ describe('onError', () => {
       draining.throwIfAborted();
     };
     class Work {
-      @LeaderCron(YEARLY, { name: 'job' })
+      @LeaderCron(YEARLY, { name: 'job', timeZone: 'UTC', retry: false, overlap: 'allow' })
       job() {
         return wait();
       }

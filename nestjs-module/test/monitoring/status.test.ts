@@ -36,7 +36,7 @@ class Broken {
     throw new Error('refused');
   }
 
-  @LeaderInterval(1000, { election: 'reports' })
+  @LeaderInterval(1000, { name: 'Broken.report', election: 'reports', retry: false })
   async report() {
     throw new Error('refused');
   }

@@ -15,7 +15,7 @@ import { bootWith, closeAll, startRedis, uniqueName, until } from '../support.js
 
 @Injectable()
 class Work {
-  @LeaderCron('0 0 1 1 *', { name: 'yearly' }) async yearly() {}
+  @LeaderCron('0 0 1 1 *', { name: 'yearly', timeZone: 'UTC', retry: false }) async yearly() {}
 }
 
 describe('a change in another package', () => {

@@ -105,7 +105,11 @@ describe('@LeaderPoll', () => {
   it('fails the startup if it would overlap itself, or never run', async () => {
     const refused = (module: ModuleMetadata, message: RegExp) =>
       assert.rejects(boot({ ...module, imports: [leading(), ...(module.imports ?? [])] }), message);
-    for (const other of [Interval(1000), WhileLeader(), LeaderInterval(1000)]) {
+    for (const other of [
+      Interval(1000),
+      WhileLeader(),
+      LeaderInterval(1000, { name: 'job', retry: false }),
+    ]) {
       class Twice {
         @LeaderPoll(1000)
         @(other as MethodDecorator)

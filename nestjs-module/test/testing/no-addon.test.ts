@@ -31,7 +31,12 @@ describe('without an addon', () => {
         calls.push('watch');
         await once(draining, 'abort');
       }
-      @LeaderCron(CronExpression.EVERY_YEAR, { name: 'report', catchUp: true })
+      @LeaderCron(CronExpression.EVERY_YEAR, {
+        name: 'report',
+        catchUp: true,
+        timeZone: 'UTC',
+        retry: false,
+      })
       async write() {
         calls.push('write');
       }

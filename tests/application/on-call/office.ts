@@ -30,12 +30,17 @@ async function callSupplier(work: string, key: string | number, signal: AbortSig
 
 @Injectable()
 class Work {
-  @LeaderCron('*/5 * * * * *', { name: 'statements', election: 'statements', overlap: 'wait' })
+  @LeaderCron('*/5 * * * * *', {
+    name: 'statements',
+    election: 'statements',
+    overlap: 'wait',
+    retry: false,
+  })
   async statements({ tick, signal }: JobRun) {
     await callSupplier('statements', tick, signal);
   }
 
-  @LeaderCron('*/5 * * * * *', { name: 'stock', election: 'stock', overlap: 'skip' })
+  @LeaderCron('*/5 * * * * *', { name: 'stock', election: 'stock', overlap: 'skip', retry: false })
   async stock({ tick, signal }: JobRun) {
     await callSupplier('stock', tick, signal);
   }
@@ -121,7 +126,7 @@ class Administration {
   @Post('jobs/:job')
   addJob(@Param() { election, job }: Record<string, string>, @Query('cron') cron: string) {
     const run = ({ tick, signal }: JobRun) => callSupplier(job, tick, signal);
-    this.scheduler.add(job, cron, run, { election, timeZone: 'UTC' });
+    this.scheduler.add(job, cron, run, { election, timeZone: 'UTC', retry: false });
   }
 
   @Delete('feed')

@@ -21,13 +21,16 @@ class Jobs {
   ) {}
 
   onModuleInit() {
-    this.scheduler.add('cron-added', EACH_SECOND, ({ tick }) =>
-      this.effects.work('cron-added', tick),
+    this.scheduler.add(
+      'cron-added',
+      EACH_SECOND,
+      ({ tick }) => this.effects.work('cron-added', tick),
+      { retry: false },
     );
   }
 
   // A run outlasts its period, so the kill and every handover meet one.
-  @LeaderCron(EACH_SECOND, { name: 'cron-above', passRun: true })
+  @LeaderCron(EACH_SECOND, { name: 'cron-above', passRun: true, retry: false, overlap: 'allow' })
   @Span()
   @Transactional()
   async above({ tick }: JobRun) {
@@ -36,7 +39,7 @@ class Jobs {
 
   @Transactional()
   @Span()
-  @LeaderCron(EACH_SECOND, { name: 'cron-below' })
+  @LeaderCron(EACH_SECOND, { name: 'cron-below', retry: false })
   async below({ tick }: JobRun) {
     await this.effects.work('cron-below', tick);
   }
@@ -46,19 +49,19 @@ class Jobs {
     await this.effects.work('cron-retry', tick, 200);
   }
 
-  @LeaderCron(EACH_SECOND)
+  @LeaderCron(EACH_SECOND, { name: 'purge-monitored', retry: false })
   @SentryCron('purge')
   async purgeMonitored(force = false) {
     record('purge', { wrapper: 'SentryCron', force: Boolean(force) });
   }
 
-  @LeaderCron(EACH_SECOND)
+  @LeaderCron(EACH_SECOND, { name: 'purge-traced', retry: false })
   @Span()
   async purgeTraced(force = false) {
     record('purge', { wrapper: 'Span', force: Boolean(force) });
   }
 
-  @LeaderCron('0 0 29 2 *', { name: 'endless', overlap: 'skip' })
+  @LeaderCron('0 0 29 2 *', { name: 'endless', overlap: 'skip', timeZone: 'UTC', retry: false })
   async endless({ leadership }: JobRun) {
     await until(() => leadership.draining.aborted);
   }
@@ -69,7 +72,7 @@ class Jobs {
 class TracedJobs {
   constructor(private readonly effects: Effects) {}
 
-  @LeaderCron(EACH_SECOND, { name: 'cron-catch-up', catchUp: true })
+  @LeaderCron(EACH_SECOND, { name: 'cron-catch-up', catchUp: true, retry: false })
   async catchUp() {
     await this.effects.work('cron-catch-up', currentTick());
   }

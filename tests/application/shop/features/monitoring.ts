@@ -13,31 +13,31 @@ function fail(job: string) {
 
 @Injectable()
 class FailingJobs {
-  @LeaderCron('* * * * * *', { name: 'timed-above' })
+  @LeaderCron('* * * * * *', { name: 'timed-above', retry: false })
   @SentryCron('timed-above')
   async timedAbove() {
     fail('timed-above');
   }
 
   @SentryCron('timed-below')
-  @LeaderCron('* * * * * *', { name: 'timed-below' })
+  @LeaderCron('* * * * * *', { name: 'timed-below', retry: false })
   async timedBelow() {
     fail('timed-below');
   }
 
-  @LeaderCron('0 3 29 2 *', { name: 'rare-above', timeZone: 'UTC', catchUp: true })
+  @LeaderCron('0 3 29 2 *', { name: 'rare-above', timeZone: 'UTC', catchUp: true, retry: false })
   @SentryCron('rare-above')
   async rareAbove() {
     fail('rare-above');
   }
 
   @SentryCron('rare-below')
-  @LeaderCron('0 3 29 2 *', { name: 'rare-below', timeZone: 'UTC', catchUp: true })
+  @LeaderCron('0 3 29 2 *', { name: 'rare-below', timeZone: 'UTC', catchUp: true, retry: false })
   async rareBelow() {
     fail('rare-below');
   }
 
-  @LeaderInterval(366 * 86_400_000, { name: 'rare-interval' })
+  @LeaderInterval(366 * 86_400_000, { name: 'rare-interval', retry: false })
   async rareInterval() {
     fail('rare-interval');
   }

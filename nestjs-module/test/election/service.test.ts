@@ -92,6 +92,7 @@ describe('LeaderElectionService', () => {
           new Promise((ran) => it.every('job', 20, (run) => ran(run.attempt), { retry: false })),
         1,
       ],
+      poll: [(it) => new Promise((ran) => it.poll('poll', 20, () => ran('ran'))), 'ran'],
       withLock: [(it) => it.withLock('key', () => 'ran'), { value: 'ran' }],
       lock: [async (it) => (await it.lock('key'))!.release(), undefined],
       lockHolder: [(it) => it.lockHolder('key'), null],

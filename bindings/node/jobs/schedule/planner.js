@@ -170,7 +170,7 @@ class TickPlanner {
     const { catchUp, overlap, trustLeader } = this.#policy;
     return Object.assign(runOptionsOf(this.#policy), {
       next,
-      overlap: overlap?.startsWith('prefer') ? 'allow' : overlap,
+      overlap: overlap === 'prefer-skip' || overlap === 'prefer-wait' ? 'allow' : overlap,
       [SCHEDULER]: { mode, schedule, trustLeader, overlap, catchUp, cancelled: this.#waiting },
     });
   }

@@ -11,7 +11,7 @@
 const REFUSALS = ['FENCED', 'NOT_LEADER'];
 const LOST_CONNECTION =
   /connection|ECONNRE|EPIPE|socket|shutting down|starting up|LOADING|Command aborted/i;
-/** redis-py loads a script and calls it in two steps, and Redis may forget it in between. The production page says to add again. */
+/** After NOSCRIPT, redis-py loads a script and calls it in two steps. Redis may forget it again in between, as for a plain queue. */
 const LOST_SCRIPT = /^NoScriptError:/;
 /** All producers have the same queues, and no store loses data. */
 const FALSE_WARNING = /lacks|has no fenced|register/;

@@ -5,11 +5,13 @@ import functools
 import gc
 import os
 import weakref
+from unittest import mock
 
 import pytest
 from bullmq import FlowProducer, Queue
 from queue_members import Frozen, count_of, lead_again
 from redis import Redis, ResponseError
+from redis.asyncio.client import Pipeline
 
 from interrex import ConfigError, aio
 from interrex.bullmq import claim
@@ -129,3 +131,17 @@ async def test_a_queue_keeps_no_view_and_no_election_that_has_stopped(opened, na
         await run()
     assert await descriptors() <= before + 2
     assert [it() for it in gone] == [None] * len(gone)
+
+
+async def test_a_flow_does_not_depend_on_the_script_cache(leader, opened, name, shared_redis):
+    view, redis = leader.fence(opened(FlowProducer)), Redis.from_url(shared_redis.url)
+    flow = {"name": "parent", "queueName": name, "children": [{"name": "a", "queueName": name}] * 2}
+    send = Pipeline._execute_transaction
+
+    async def flush_first(*args):
+        redis.script_flush()
+        return await send(*args)
+
+    with mock.patch.object(Pipeline, "_execute_transaction", flush_first):
+        await view.add(flow)
+    assert await count_of(opened(Queue, name)) == 3

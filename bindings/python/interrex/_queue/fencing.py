@@ -41,6 +41,15 @@ def _proof(gate: Gate, key: str) -> tuple[list[str], str]:
     return list(map(_key, resources)), token
 
 
+def _queue_in(transaction: Any, script: Any, keys: Sequence[str], args: Iterable[Any]) -> Any:
+    """Send a script's text with its first use: inside EXEC, NOSCRIPT would tear a flow."""
+    sent: set[str] = vars(transaction).setdefault("_interrex_sent", set())
+    if script.sha in sent:
+        return transaction.evalsha(script.sha, len(keys), *keys, *args)
+    sent.add(script.sha)
+    return transaction.eval(script.script, len(keys), *keys, *args)
+
+
 class _RedisFence:
     is_redis = True
 
@@ -73,7 +82,10 @@ class _RedisFence:
                 return client.add(lua, keys, args)
             registers, token = _proof(gate, keys[0])
             script, tokens = behind(len(registers)), [token] * len(registers)
-            return await _refusing(script([*keys, *registers], [*args, *tokens], client))
+            keys, args = [*keys, *registers], [*args, *tokens]
+            if hasattr(client, "scripts"):
+                return _queue_in(client, script, keys, args)
+            return await _refusing(script(keys, args, client))
 
         run.script = lua  # type: ignore[attr-defined]  # as on the original, for feeds
         return run

@@ -57,7 +57,8 @@ class Batch:
         if failed:
             from redis.exceptions import ResponseError
 
-            raise ResponseError(replies[failed[0] - 1])
+            text = replies[failed[0] - 1]
+            raise ResponseError(text.decode(errors="replace") if isinstance(text, bytes) else text)
         return replies
 
 

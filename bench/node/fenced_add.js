@@ -6,8 +6,9 @@ const { takeTurns } = require('./turns.js');
 
 const [url, side] = process.argv.slice(2);
 
-/** @returns {Promise<{ plain: Queue<any, any, any, any, any, any, any>, fence: () => any }>} */
+/** @returns {Promise<{ plain: any, fence: () => any }>} */
 async function open() {
+  /** @type {any} */
   const plain = url.startsWith('postgres')
     ? new Queue(
         side,
@@ -33,7 +34,8 @@ void takeTurns({
    */
   async add({ steps, at_once: atOnce, bulk, size, is_new_view: isNewView }) {
     const { plain, fence } = await opened;
-    const [kept, text, times] = [fence(), 'x'.repeat(size), []];
+    const [kept, text] = [fence(), 'x'.repeat(size)];
+    const times = [];
     for (let customer = 0; customer < steps; customer++) {
       const data = size ? { customer, text } : { customer };
       const jobs = Array.from({ length: bulk }, () => ({ name: 'remind', data }));

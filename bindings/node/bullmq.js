@@ -8,13 +8,12 @@ const { scriptsOf } = require('./queue/bullmq.js');
 const { claim, during, origin, resourceOf } = require('./queue/gate.js');
 const { isPostgres } = require('./queue/postgres.js');
 
-/** What a feed needs of the queue, or why it cannot have it. */
+/** What a feed needs of a queue on Redis, or why it cannot have it. Null for a queue on PostgreSQL. */
 function libraryOf(queue) {
-  if (isPostgres(queue?.backend))
-    return 'a feed needs a queue on Redis, and this one is on PostgreSQL. There, add jobs through election.fence(queue)';
+  if (isPostgres(queue?.backend) && typeof queue.upsertJobScheduler === 'function') return null;
   const { connection } = queue?.backend ?? queue ?? {};
   if (typeof connection?.packageVersion !== 'string' || typeof queue.toKey !== 'function')
-    return `it is not a Queue of BullMQ 5.34 or newer on Redis. For Bull 4, import from interrex/bull. ${MOCK_ADVICE}`;
+    return `it is not a Queue of BullMQ 5.34 or newer. For Bull 4, import from interrex/bull. ${MOCK_ADVICE}`;
   const replacing = (object, key, value) => Object.create(object, { [key]: { value } });
   return {
     scripts: scriptsOf(connection),

@@ -20,6 +20,7 @@ static const struct {
     {"queue_bulk", irx__lua_queue_bulk},
     {"queue_call", irx__sql_queue_call},
     {"queue_claim", irx__sql_queue_claim},
+    {"queue_feed", irx__sql_queue_feed},
     {"queue_install", irx__sql_queue_install},
     {"queue_locate", irx__sql_queue_locate},
 };

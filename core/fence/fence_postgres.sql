@@ -32,6 +32,14 @@ BEGIN
 
 --#include create_run.sql
 
+    -- Each schema that has BullMQ's queues gets the tables of feeds.
+    FOR home IN SELECT n.nspname FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
+        WHERE p.proname = 'add_jobs_bulk' AND has_schema_privilege(n.oid, 'CREATE')
+    LOOP
+        PERFORM set_config('search_path', quote_ident(home), true);
+--#include create_feeds.sql
+    END LOOP;
+
     PERFORM set_config('search_path', path, true);
 END
 $interrex$;

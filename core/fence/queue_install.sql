@@ -18,5 +18,8 @@ BEGIN
     IF 'interrex_run' <> ALL (present) THEN
 --#include create_run.sql
     END IF;
+    IF {feeds} THEN
+--#include create_feeds.sql
+    END IF;
 END
 $interrex$

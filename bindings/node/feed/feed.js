@@ -9,11 +9,13 @@ const { DEPENDENTS } = require('../election/dependents.js');
 const { InterrexError, configError, tell } = require('../common/error.js');
 const { failure } = require('../supervision/interruption.js');
 const { shape } = require('../election/options.js');
+const { MAY_CREATE } = require('../queue/postgres-database.js');
 const { shown } = require('../common/values.js');
 const { MockStore } = require('./mock-store.js');
 const { electionOptions, readOptions } = require('./options.js');
 const { ANY } = require('./order.js');
 const { decode, encode, fromJson, toJson } = require('./position.js');
+const { PostgresStore } = require('./postgres-store.js');
 const { answerTo } = require('./reach.js');
 const { RedisStore } = require('./redis-store.js');
 const { Remedies } = require('./remedies.js');
@@ -52,7 +54,7 @@ class Feed {
 
   /**
    * @param {unknown} queue @param {Election} parent @param {FeedOptions} options @param {FeedSource} source
-   * @param {(queue: any) => Library | string} libraryOf - a string says why the queue is not the library's
+   * @param {(queue: any) => Library | string | null} libraryOf - a string says why the queue is not the library's; null: it is on PostgreSQL
    */
   constructor(queue, parent, options, source, libraryOf) {
     this.#dependents = Reflect.get(Object(parent), DEPENDENTS);
@@ -67,7 +69,14 @@ class Feed {
     this.#electionName = `${parent.toJSON().name}.feed.${name}`;
     const library = libraryOf(queue);
     const checksWorkers = settings.maxWaiting < Infinity;
-    if (typeof library !== 'string')
+    if (library === null) {
+      const own = {
+        maxWaiting: settings.maxWaiting,
+        checksWorkers,
+        mayCreate: Reflect.get(parent, MAY_CREATE),
+      };
+      this.#store = new PostgresStore(queue, name, this.#electionName, own);
+    } else if (typeof library !== 'string')
       this.#store = new RedisStore(queue, library, name, this.#electionName, checksWorkers);
     else if (this.#dependents.isForTests) this.#store = new MockStore(queue, this.#electionName);
     else throw configError(`${this.#title} cannot use its queue: ${library}`);
@@ -138,7 +147,7 @@ class Feed {
       stored.seek
     )
       throw new InterrexError(
-        `Redis lost data during a seek of ${this.#title}: repeat it`,
+        `the server lost data during a seek of ${this.#title}: repeat it`,
         'STATE',
       );
     this.#report.note({ position: given[0] });

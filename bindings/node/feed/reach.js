@@ -14,7 +14,7 @@ const ANSWER_MS = 30_000;
 const SLOW_MS = 5000;
 
 const silence = (ms = ANSWER_MS) =>
-  new InterrexError(`the queue's Redis did not answer for ${ms / 1000} s`, 'TIMEOUT');
+  new InterrexError(`the queue's server did not answer for ${ms / 1000} s`, 'TIMEOUT');
 
 /**
  * Giving a request up is safe: if it lands later, it changes the stamp, and the feed starts from there.

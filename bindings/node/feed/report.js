@@ -158,7 +158,7 @@ class Report {
     const loss = this.memory.adopt(value);
     if (before.progressAt !== null && value.createdAt && value.createdAt !== before.createdAt)
       this.#tell(
-        `had reached ${describe(before.position)}, but Redis has lost that, and a new instance has started from the ` +
+        `had reached ${describe(before.position)}, but the server has lost that, and a new instance has started from the ` +
           'beginning. Set the position if those jobs must not be added again',
       );
     else if (loss) this.#tellOfLoss(loss[0], loss[1]);
@@ -187,7 +187,7 @@ class Report {
   #tellOfLoss(from, to) {
     const [later, earlier] = [from, to].map(({ position }) => describe(fromJson(position)));
     this.#tell(
-      `went back from ${later} to ${earlier}, so the jobs in between are added again. Redis no longer has ${later}, ` +
+      `went back from ${later} to ${earlier}, so the jobs in between are added again. The server no longer has ${later}, ` +
         'as after a restart from a snapshot or a failover. If the source has gone back too, the events that it lost get no job',
     );
   }

@@ -96,7 +96,7 @@ class Start {
     report.note({ position, events: mark?.events ?? 0 });
     return {
       cause:
-        'Redis has lost its position, and perhaps its waiting jobs. To add those again, seek to an earlier position, ' +
+        'the server has lost its position, and perhaps its waiting jobs. To add those again, seek to an earlier position, ' +
         'or to the beginning with --reset',
       advice: 'To continue after the last known position, without the lost jobs',
       remedy: remedies.seek(position),

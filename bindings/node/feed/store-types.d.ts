@@ -63,6 +63,8 @@ export interface Entry {
 /** With a token, a call is fenced. */
 export interface Store {
   readonly key: string;
+  /** The most items or jobs of one write, if that is not the usual number. */
+  readonly batchMax?: number;
   prepare(position: string, jobs: readonly FeedJob[], token: Token): Promise<Entry>;
   read(token?: Token): Promise<Stored>;
   create(token: Token): Promise<Stored>;

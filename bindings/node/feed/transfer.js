@@ -223,7 +223,7 @@ class Transfer {
   #hasRoom() {
     const { entries, jobs, bytes } = this.#batch;
     return (
-      Math.max(entries.length, jobs) < BATCH_MAX &&
+      Math.max(entries.length, jobs) < (this.#parts.store.batchMax ?? BATCH_MAX) &&
       bytes < BATCH_BYTES &&
       this.#stored.waiting + this.#jobsInFlight + jobs < this.#parts.maxWaiting
     );

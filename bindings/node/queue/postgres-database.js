@@ -1,12 +1,13 @@
 'use strict';
-// The SQL fence and the procedure interrex_run in a queue's database: finds them, creates what is missing, and sends queries that
-// use them. A query never goes without the fence, and its arguments never become part of its text.
+// The SQL fence, the procedure interrex_run and the feeds' tables in a queue's database: finds them, creates what is missing, and
+// sends queries that use them. A query never goes without the fence, and its arguments never become part of its text.
 
 const { configError } = require('../common/error.js');
 const { withTexts } = require('../fence/texts.js');
 const { refusal } = require('../fence/token.js');
 
-/** @typedef {{ fences: string[], procedure: string | undefined }} Found - their schemas, quoted */
+/** @typedef {{ fences: string[], procedure: string | undefined, hasFeeds: boolean }} Found - schemas are quoted */
+/** @typedef {'fence' | 'procedure' | 'feeds'} Needs - each includes those before it */
 /** @typedef {(fences: string[]) => string} Query - its text, for the schemas whose fences it has to pass */
 
 /** The property of an election that holds its option createTable. */
@@ -16,8 +17,8 @@ const texts = withTexts(
   {},
   { locate: 'queue_locate', install: 'queue_install', call: 'queue_call' },
 );
-/** The SQLSTATEs of an undefined function and table. */
-const UNDEFINED = ['42883', '42P01'];
+/** The SQLSTATEs of an undefined function, table and row type. */
+const UNDEFINED = ['42883', '42P01', '42704'];
 const DENIED = '42501';
 const SERIALIZATION_FAILURE = '40001';
 const ATTEMPTS = 10;
@@ -36,6 +37,14 @@ const passing = (fences, resource, token) =>
 /** @param {string} message @param {unknown} cause */
 const refused = (message, cause) => Object.assign(configError(message), cause ? { cause } : {});
 
+/** What is missing, in words. @param {Found} found @param {Needs} needs @param {string} home */
+function lackOf({ fences, procedure, hasFeeds }, needs, home) {
+  if (fences.length === 0) return `no fence in the schema public or ${home}`;
+  if (needs !== 'fence' && !procedure)
+    return `no procedure interrex_run, which ${needs === 'feeds' ? 'a feed' : 'a bulk of this size'} needs`;
+  return needs === 'feeds' && !hasFeeds ? 'no table interrex_feeds, which a feed needs' : undefined;
+}
+
 class Database {
   #backend;
   #mayCreate;
@@ -50,29 +59,29 @@ class Database {
 
   /** Sends one statement, whose result must fit in a socket's buffer. @param {Query} query @param {unknown[]} params */
   query(query, params) {
-    return this.#send(false, ({ fences }) => this.#backend.query(query(fences), params));
+    return this.#send('fence', ({ fences }) => this.#backend.query(query(fences), params));
   }
 
   /**
    * Runs a query at read committed, and commits it before its answer is sent. That is slower than `query`.
    *
    * @param {Query} query - it reads its arguments as `$1[1]` and so on, and returns one JSON value
-   * @param {unknown[]} args
+   * @param {unknown[]} args @param {Needs} [needs]
    */
-  async call(query, args) {
-    const { rows } = await this.#send(true, ({ fences, procedure = '' }) =>
+  async call(query, args, needs = 'procedure') {
+    const { rows } = await this.#send(needs, ({ fences, procedure = '' }) =>
       this.#backend.query(fill(texts.call, { schema: procedure }), [query(fences), args]),
     );
     return JSON.parse(rows[0].answer);
   }
 
-  /** @param {boolean} needsProcedure @param {(found: Found) => Promise<any>} send */
-  async #send(needsProcedure, send) {
+  /** @param {Needs} needs @param {(found: Found) => Promise<any>} send */
+  async #send(needs, send) {
     const { connection } = this.#backend;
     for (let attempt = 1; ; attempt++) {
       const earlier = known.get(connection);
-      const isKnown = earlier && (earlier.procedure || !needsProcedure);
-      const found = isKnown ? earlier : await this.#find(needsProcedure);
+      const isKnown = earlier && !lackOf(earlier, needs, '');
+      const found = isKnown ? earlier : await this.#find(needs);
       try {
         return await send(found);
       } catch (/** @type {any} */ error) {
@@ -81,38 +90,35 @@ class Database {
         if (![...UNDEFINED, DENIED].includes(error?.code) || !names(error, found))
           throw refusal(error);
         known.delete(connection);
-        if (error.code === DENIED) throw denied(found, error);
+        if (error.code === DENIED)
+          throw denied(found, error, needs === 'feeds' && this.#backend.schema);
         if (!isKnown || attempt >= ATTEMPTS)
           throw this.#missing('an incomplete fence', found, error);
       }
     }
   }
 
-  /** @param {boolean} needsProcedure @returns {Promise<Found>} */
-  async #find(needsProcedure) {
-    const suffices = (/** @type {Found} */ it) =>
-      it.fences.length > 0 && (it.procedure || !needsProcedure);
+  /** @param {Needs} needs @returns {Promise<Found>} */
+  async #find(needs) {
+    const lack = (/** @type {Found} */ it) => lackOf(it, needs, this.#backend.schema);
     let found = await (this.#finding ??= this.#locate().finally(() => (this.#finding = undefined)));
     let cause;
-    if (!suffices(found) && this.#mayCreate) {
+    if (lack(found) && this.#mayCreate) {
       try {
-        await this.#ask(texts.install);
+        await this.#ask(fill(texts.install, { feeds: String(needs === 'feeds') }));
       } catch (/** @type {any} */ error) {
         if (error?.code !== DENIED) throw error;
         cause = error;
       }
       found = await this.#locate();
-      if (!suffices(found) && !cause)
+      if (lack(found) && !cause)
         throw configError(
           `the queue's connection does not search BullMQ's schema, so no job was added. Behind a pooler, run this as the queue's role, and reconnect the pooler: ALTER ROLE CURRENT_USER SET search_path = "${this.#backend.schema}"`,
         );
     }
-    if (!suffices(found)) {
-      const what = found.fences.length
-        ? 'no procedure interrex_run, which a bulk of this size needs'
-        : `no fence in the schema public or ${this.#backend.schema}`;
+    if (lack(found)) {
       const why = this.#mayCreate ? 'this role may not create it' : 'createTable is false';
-      throw this.#missing(`${what}, and ${why}`, found, cause);
+      throw this.#missing(`${lack(found)}, and ${why}`, found, cause);
     }
     known.set(this.#backend.connection, found);
     return found;
@@ -124,7 +130,9 @@ class Database {
     const { rows } = await this.#ask(texts.locate);
     const schemasOf = (/** @type {string} */ name) =>
       rows.filter(({ routine }) => routine === name).map(({ schema }) => schema);
-    return { fences: schemasOf('interrex_fence'), procedure: schemasOf('interrex_run')[0] };
+    const [procedure] = schemasOf('interrex_run');
+    const hasFeeds = schemasOf('interrex_feeds').length > 0;
+    return { fences: schemasOf('interrex_fence'), procedure, hasFeeds };
   }
 
   /** @param {string} text */
@@ -149,15 +157,20 @@ class Database {
  * @param {Error & { where?: string }} error @param {Found} found
  */
 const names = ({ message, where }, { fences }) =>
-  /interrex_(fence|run)/.test(message) ||
+  /interrex_(fence|run|feed)/.test(message) ||
   (!where && fences.some((schema) => message.endsWith(` ${schema}`)));
 
-/** @param {Found} found @param {Error} cause */
-function denied({ fences: [schema], procedure }, cause) {
+/** @param {Found} found @param {Error} cause @param {string | false} home - BullMQ's schema, for a feed */
+function denied({ fences: [schema], procedure }, cause, home) {
+  const ofFence =
+    `GRANT USAGE ON SCHEMA ${schema} TO ROLE; GRANT EXECUTE ON FUNCTION ${schema}.interrex_fence TO ROLE; ` +
+    `GRANT SELECT, INSERT, UPDATE ON ${schema}.interrex_fences TO ROLE`;
+  const ofFeeds = home
+    ? `; GRANT SELECT, INSERT, UPDATE, DELETE ON ${schema}.interrex_fences, "${home}".interrex_feeds, "${home}".interrex_feed_checkpoints TO ROLE`
+    : '';
   const grants = cause.message.includes('interrex_run')
     ? `GRANT EXECUTE ON PROCEDURE ${procedure}.interrex_run TO ROLE`
-    : `GRANT USAGE ON SCHEMA ${schema} TO ROLE; GRANT EXECUTE ON FUNCTION ${schema}.interrex_fence TO ROLE; ` +
-      `GRANT SELECT, INSERT, UPDATE ON ${schema}.interrex_fences TO ROLE`;
+    : ofFence + ofFeeds;
   return refused(
     `the queue's role may not use the fence, so no job was added. With its name for ROLE, run: ${grants}`,
     cause,

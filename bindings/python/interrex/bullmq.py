@@ -28,6 +28,7 @@ from interrex._feed.options import (
     read_name,
     read_policy,
 )
+from interrex._feed.postgres_store import PostgresStore
 from interrex._feed.redis_store import RedisStore
 from interrex._feed.store import Store
 from interrex._member.leadership import BaseLeadership
@@ -90,7 +91,8 @@ def feed_queue(
     Parameters
     ----------
     queue : bullmq.Queue
-        On Redis; other code can still add to it. With an `AioTestElection` it may be a mock.
+        On Redis or PostgreSQL; other code can still add to it. With an `AioTestElection` it may
+        be a mock.
     election : interrex.aio.Election
         The feed's own election takes its settings from this one, and starts and stops with it.
     source : async generator function
@@ -145,14 +147,18 @@ def feed_queue(
     election._life.handle.check_saving()  # a feed publishes what it must remember
     own_name = f"{election.name}.feed.{name}"
     store: Store
-    if is_postgres(queue):
-        raise ConfigError(
-            f"{plan.title} cannot use its queue: it is on PostgreSQL, and feeds need a queue on "
-            "Redis. On PostgreSQL, add jobs through election.fence(queue)",
-            "CONFIG",
+    has_limit = plan.max_waiting < math.inf
+    is_queue = issubclass(type(queue), Queue)  # a mock with a spec passes isinstance()
+    if is_queue and is_postgres(queue):
+        store = PostgresStore(
+            queue,
+            name,
+            own_name,
+            max_waiting=plan.max_waiting,
+            checks_workers=has_limit,
+            may_create=election._may_create,
         )
-    if issubclass(type(queue), Queue):  # a mock with a spec passes isinstance()
-        has_limit = plan.max_waiting < math.inf
+    elif is_queue:
         store = RedisStore(queue, commands_of(queue), name, own_name, checks_workers=has_limit)
     elif election._dependents.is_for_tests:
         store = MockStore(queue, own_name)

@@ -4,9 +4,8 @@
 const assert = require('node:assert/strict');
 const { after, before, it } = require('node:test');
 const { Election } = require('interrex');
-const { claim, feedQueue, origin, resourceOf } = require('interrex/bullmq');
+const { claim, origin, resourceOf } = require('interrex/bullmq');
 const { print, sql } = require('interrex/fence');
-const { TestElection } = require('interrex/testing');
 const { Client } = require('pg');
 const { freshName, leading, namesOf, until } = require('../support/elections.js');
 const { startPostgres } = require('../support/postgres.js');
@@ -262,29 +261,6 @@ it('it goes on after its connections were reset, and so does the refusal', async
   await until(() => queue.backend.connection.pool.totalCount === 0, 'the pool has noticed');
   await view.add('job', {});
   await assert.rejects(former.add('job', {}), FENCED);
-});
-
-it('a feed says that it needs Redis', async (t) => {
-  const [leader, queue] = [await leaderOf(t), queueOf(t)];
-  await queue.getVersion();
-  assert.throws(
-    () => feedQueue(queue, leader, { name: 'orders' }, async function* () {}),
-    refused(
-      /feed needs a queue on Redis, and this one is on PostgreSQL. There, add jobs through election.fence\(queue\)$/,
-    ),
-  );
-});
-
-it("a test double's feed takes such a queue as it takes a mock", async (t) => {
-  const [election, queue] = [new TestElection({ name: freshName() }), queueOf(t)];
-  t.after(() => election.stop());
-  await queue.getVersion();
-  feedQueue(queue, election, { name: 'orders' }, async function* ({ after }) {
-    if (!after) yield { position: 1, jobs: [{ name: 'job', data: {} }] };
-  });
-  await election.start();
-  await election.elect();
-  await until(async () => (await countOf(queue)) === 1, 'the job is queued');
 });
 
 it('with the database 50 ms away, no add in flight follows a job of the successor', async (t) => {

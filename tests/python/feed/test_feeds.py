@@ -135,7 +135,7 @@ async def test_a_lost_position_stops_it_until_an_operator_sets_one(queue, electi
     await until(lambda: feed.status().position, 2)
     await queue.client.delete(queue.toKey("interrex:feed:orders:position"))
     log.length = 3
-    assert "after position 2: Redis has lost its position" in await failure_of(feed)
+    assert "after position 2: the server has lost its position" in await failure_of(feed)
     with pytest.raises(TypeError, match="must be an integer"):
         await feed.seek("2")
     await command("--seek", "2")

@@ -15,7 +15,7 @@ from queue_members import Frozen, count_of, lead_again
 from redis import Redis
 
 from interrex import ConfigError, Election, NotLeaderError, Partitions, aio
-from interrex.bullmq import claim, during, feed_queue, origin, resource_of
+from interrex.bullmq import claim, during, origin, resource_of
 from interrex.fence import FencedError
 from interrex.testing import AioTestElection, AioTestPartitions
 
@@ -214,14 +214,6 @@ async def test_an_unknown_way_of_adding_is_refused(command, on_postgres, leader,
         pytest.raises(ConfigError, match="unsupported way, so none was added"),
     ):
         await leader.fence(queue).add("job", {})
-
-
-async def test_a_feed_says_that_it_needs_redis(on_postgres, leader, name, closed):
-    async def source(_):
-        yield
-
-    with pytest.raises(ConfigError, match="on PostgreSQL, and feeds need a queue on Redis"):
-        feed_queue(closed(Queue(name, on_postgres)), leader, source, name="orders")
 
 
 @pytest.mark.parametrize(

@@ -17,6 +17,8 @@ from interrex._types import Token
 
 
 class MockStore:
+    batch_max = 100
+
     key = "memory"
 
     def __init__(self, queue: Any, election: str) -> None:

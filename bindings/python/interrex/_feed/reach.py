@@ -18,15 +18,15 @@ _SLOW_S = 5.0  # from then on the status shows it
 
 
 def silence(seconds: float = ANSWER_S) -> ElectionTimeout:
-    return ElectionTimeout(f"the queue's Redis did not answer for {seconds:g} s", "TIMEOUT")
+    return ElectionTimeout(f"the queue's server did not answer for {seconds:g} s", "TIMEOUT")
 
 
 def is_outage(error: BaseException | None) -> bool:
-    """Tell whether Redis could not be reached, to which a traceback would add nothing."""
+    """Tell whether a server could not be reached, to which a traceback would add nothing."""
     if type(error) is InterrexError:  # the stream's source wraps its client's error
         error = error.__cause__
-    errors = sys.modules.get("redis.exceptions")
-    return errors is not None and isinstance(error, errors.ConnectionError)
+    clients = (("redis.exceptions", "ConnectionError"), ("psycopg", "OperationalError"))
+    return any(isinstance(error, getattr(sys.modules.get(it), name, ())) for it, name in clients)
 
 
 class Reach:

@@ -53,6 +53,8 @@ class _RecordingBackend:
 
 
 class RedisStore:
+    batch_max = 100  # Redis serves nobody during a write
+
     def __init__(
         self,
         queue: Any,

@@ -157,9 +157,9 @@ class Report:
         loss = self.memory.adopt(value)
         if before.progress_ms and self.state.created_ms not in (None, before.created_ms):
             self._tell(
-                f"had reached {describe(decode(before.position))}, but Redis has lost that, and a "
-                "new instance has started from the beginning. Set the position if those jobs must "
-                "not be added again"
+                f"had reached {describe(decode(before.position))}, but the server has lost that, "
+                "and a new instance has started from the beginning. Set the position if those jobs "
+                "must not be added again"
             )
         elif loss:
             self._tell_of_loss(*loss)
@@ -193,9 +193,9 @@ class Report:
     def _tell_of_loss(self, *marks: Mark) -> None:
         later, earlier = (describe(decode(mark.position)) for mark in marks)
         self._tell(
-            f"went back from {later} to {earlier}, so the jobs in between are added again. Redis "
-            f"no longer has {later}, as after a restart from a snapshot or a failover. If the "
-            "source has gone back too, the events that it lost get no job"
+            f"went back from {later} to {earlier}, so the jobs in between are added again. The "
+            f"server no longer has {later}, as after a restart from a snapshot or a failover. If "
+            "the source has gone back too, the events that it lost get no job"
         )
 
     def _tell(self, story: str) -> None:

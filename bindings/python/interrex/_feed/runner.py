@@ -166,7 +166,9 @@ class Runner:
         # If a concurrent seek has won, this one counts as having come just before it.
         sought = await self._store.seek(position, stored.seeks, self.report.memory.mark)
         if sought.seeks <= stored.seeks:
-            raise InterrexError(f"Redis lost data during a seek of {title}: repeat it", "STATE")
+            raise InterrexError(
+                f"the server lost data during a seek of {title}: repeat it", "STATE"
+            )
         self.report.note(position=position)
         self._look()
 

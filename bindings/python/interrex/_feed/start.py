@@ -97,8 +97,8 @@ class Start:
             return None
         self._report.note(position=position, events=mark.events if mark else 0)
         return Trouble(
-            "Redis has lost its position, and perhaps its waiting jobs. To add those again, seek "
-            "to an earlier position, or to the beginning with --reset",
+            "the server has lost its position, and perhaps its waiting jobs. To add those again, "
+            "seek to an earlier position, or to the beginning with --reset",
             advice="To continue after the last known position, without the lost jobs",
             remedy=self._remedies.seek(position),
         )

@@ -66,6 +66,7 @@ class Mark(NamedTuple):
 
 class Store(Protocol):
     key: str
+    batch_max: int  # items or jobs of one write
 
     async def prepare(self, position: str, jobs: Jobs, token: Token) -> Entry:
         """Serialize an item now, since its source may change it later."""

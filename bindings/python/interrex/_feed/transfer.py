@@ -32,9 +32,7 @@ T = TypeVar("T")
 # After "moved", the stored position is no longer the transfer's.
 Outcome = Literal["ended", "drained", "moved"]
 
-# A batch ends at either, so that it holds Redis up for milliseconds only.
-_BATCH_MAX = 100
-_BATCH_BYTES = 2**20
+_BATCH_BYTES = 2**20  # so that a batch holds Redis up for milliseconds only
 _SEND_TURNS = 4  # of the event loop, within which redis-py sends on an open connection
 IDLE_POLL_S = 1.0  # between two reviews of the source
 # An idle feed looks for a seek or a loss of data ever more rarely.
@@ -223,7 +221,7 @@ class Transfer:
     def _has_room(self) -> bool:
         batch = self._batch
         return (
-            max(len(batch.entries), batch.jobs) < _BATCH_MAX
+            max(len(batch.entries), batch.jobs) < self._parts.store.batch_max
             and batch.size < _BATCH_BYTES
             and self._stored.waiting + self._jobs_in_flight + batch.jobs < self._parts.max_waiting
         )

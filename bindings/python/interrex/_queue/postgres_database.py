@@ -1,4 +1,4 @@
-"""The SQL fence and the procedure interrex_run in a queue's database.
+"""The SQL fence, the procedure interrex_run and the feeds' tables in a queue's database.
 
 This module finds them, creates what is missing, and sends queries that use them. A query never goes
 without the fence, and its arguments never become part of its text.
@@ -7,6 +7,7 @@ without the fence, and its arguments never become part of its text.
 from __future__ import annotations
 
 import asyncio
+import enum
 import functools
 import json
 import re
@@ -20,20 +21,36 @@ from interrex._errors import ConfigError
 # The text of a query, for the schemas whose fences it has to pass.
 Query = Callable[[Sequence[str]], str]
 
-_UNDEFINED = ("42883", "42P01")  # the SQLSTATEs of an undefined function and table
+_UNDEFINED = ("42883", "42P01", "42704")  # an undefined function, table and row type
 _DENIED = "42501"
 _SERIALIZATION_FAILURE = "40001"
 _ATTEMPTS = 10
 
 
+class Needs(enum.IntEnum):
+    """Each includes those before it."""
+
+    FENCE = 0
+    PROCEDURE = 1
+    FEEDS = 2
+
+
 class _Found(NamedTuple):
-    """Their schemas, quoted."""
+    """Schemas are quoted."""
 
     fences: list[str]
     procedure: str | None
+    has_feeds: bool
 
-    def suffices(self, needs_procedure: bool) -> bool:
-        return bool(self.fences) and (self.procedure is not None or not needs_procedure)
+    def lack(self, needs: Needs, home: str = "") -> str | None:
+        """Return what is missing, in words."""
+        if not self.fences:
+            return f"no fence in the schema public or {home}"
+        if needs >= Needs.PROCEDURE and self.procedure is None:
+            user = "a feed" if needs is Needs.FEEDS else "a bulk of this size"
+            return f"no procedure interrex_run, which {user} needs"
+        lacks_table = needs is Needs.FEEDS and not self.has_feeds
+        return "no table interrex_feeds, which a feed needs" if lacks_table else None
 
     def is_named_by(self, error: Exception) -> bool:
         """Whether the error is about these objects or their schema, in whichever language.
@@ -41,7 +58,7 @@ class _Found(NamedTuple):
         One from inside BullMQ's functions has a context.
         """
         message = str(error).partition("\n")[0]
-        if re.search("interrex_(fence|run)", message):
+        if re.search("interrex_(fence|run|feed)", message):
             return True
         has_context = getattr(getattr(error, "diag", None), "context", None)
         return not has_context and message.endswith(tuple(f" {it}" for it in self.fences))
@@ -62,10 +79,10 @@ def filled(text: str, **parts: str) -> str:
 
 def passing(fences: Sequence[str], resource: str, token: str) -> str:
     """Return the condition that passes these fences. `resource` and `token` are SQL."""
-    return " AND ".join(f"{_escaped(it)}.interrex_fence({resource}, {token})" for it in fences)
+    return " AND ".join(f"{escaped(it)}.interrex_fence({resource}, {token})" for it in fences)
 
 
-def _escaped(schema: str) -> str:
+def escaped(schema: str) -> str:
     """BullMQ would take a dollar sign in a name for a parameter."""
     return "U&" + schema.replace("$", r"\0024") if "$" in schema else schema
 
@@ -80,10 +97,12 @@ class Database:
     async def query(self, query: Query, params: Sequence[object]) -> Any:
         """Send one statement, whose result must fit in a socket's buffer."""
         return await self._send(
-            lambda found: self._connection.run(query(found.fences), params), needs_procedure=False
+            lambda found: self._connection.run(query(found.fences), params), needs=Needs.FENCE
         )
 
-    async def call(self, query: Query, args: Sequence[object]) -> Any:
+    async def call(
+        self, query: Query, args: Sequence[object], needs: Needs = Needs.PROCEDURE
+    ) -> Any:
         """Run a query at read committed, and commit it before its answer is sent.
 
         That is slower than `query`. The query reads its arguments as ``$1[1]`` and so on, and
@@ -91,19 +110,17 @@ class Database:
         """
 
         async def send(found: _Found) -> Any:
-            text = filled("queue_call", schema=_escaped(found.procedure or ""))
+            text = filled("queue_call", schema=escaped(found.procedure or ""))
             return await self._connection.run(text, [query(found.fences), list(args)])
 
-        return json.loads((await self._send(send, needs_procedure=True)).rows[0][0])
+        return json.loads((await self._send(send, needs=needs)).rows[0][0])
 
-    async def _send(
-        self, send: Callable[[_Found], Awaitable[Any]], *, needs_procedure: bool
-    ) -> Any:
+    async def _send(self, send: Callable[[_Found], Awaitable[Any]], *, needs: Needs) -> Any:
         attempts = _ATTEMPTS
         while True:
             attempts -= 1
-            earlier = self._recall(needs_procedure)
-            found = earlier or await self._find(needs_procedure)
+            earlier = self._recall(needs)
+            found = earlier or await self._find(needs)
             try:
                 return await send(found)
             except Exception as error:
@@ -116,38 +133,34 @@ class Database:
                     raise
                 _known.pop(self._connection, None)
                 if state == _DENIED:
-                    raise _denied(found, error) from error
+                    home = self._schema if needs is Needs.FEEDS else None
+                    raise _denied(found, error, home) from error
                 if not earlier or attempts <= 0:
                     raise self._missing("an incomplete fence", found) from error
 
-    def _recall(self, needs_procedure: bool) -> _Found | None:
+    def _recall(self, needs: Needs) -> _Found | None:
         found = _known.get(self._connection)
-        return found if found and found.suffices(needs_procedure) else None
+        return found if found and not found.lack(needs) else None
 
-    async def _find(self, needs_procedure: bool) -> _Found:
+    async def _find(self, needs: Needs) -> _Found:
         async with self._finding:
-            found, cause = self._recall(needs_procedure) or await self._locate(), None
-            if not found.suffices(needs_procedure) and self._may_create:
+            found, cause = self._recall(needs) or await self._locate(), None
+            if found.lack(needs) and self._may_create:
                 try:
-                    await self._ask("queue_install")
+                    await self._ask("queue_install", feeds=str(needs is Needs.FEEDS))
                 except Exception as error:
                     if getattr(error, "sqlstate", None) != _DENIED:
                         raise
                     cause = error
                 found = await self._locate()
-                if not found.suffices(needs_procedure) and cause is None:
+                if found.lack(needs) and cause is None:
                     raise ConfigError(
                         "the queue's connection does not search BullMQ's schema, so no job was "
                         "added. Behind a pooler, run this as the queue's role, and reconnect the "
                         f'pooler: ALTER ROLE CURRENT_USER SET search_path = "{self._schema}"',
                         "CONFIG",
                     )
-            if not found.suffices(needs_procedure):
-                what = (
-                    "no procedure interrex_run, which a bulk of this size needs"
-                    if found.fences
-                    else f"no fence in the schema public or {self._schema}"
-                )
+            if what := found.lack(needs, self._schema):
                 why = "this role may not create it" if self._may_create else "create_table is false"
                 raise self._missing(f"{what}, and {why}", found) from cause
             _known[self._connection] = found
@@ -157,10 +170,13 @@ class Database:
         rows = (await self._ask("queue_locate")).rows
         fences = [schema for routine, schema in rows if routine == "interrex_fence"]
         procedures = (schema for routine, schema in rows if routine == "interrex_run")
-        return _Found(fences, next(procedures, None))
+        has_feeds = any(routine == "interrex_feeds" for routine, _ in rows)
+        return _Found(fences, next(procedures, None), has_feeds)
 
-    async def _ask(self, text: str) -> Any:
-        return await self._connection.run(filled(text, home=self._schema.encode().hex()), [])
+    async def _ask(self, text: str, **parts: str) -> Any:
+        return await self._connection.run(
+            filled(text, home=self._schema.encode().hex(), **parts), []
+        )
 
     def _missing(self, what: str, found: _Found) -> ConfigError:
         schema = found.fences[0] if found.fences else f'"{self._schema}"'
@@ -172,15 +188,21 @@ class Database:
         )
 
 
-def _denied(found: _Found, cause: Exception) -> ConfigError:
+def _denied(found: _Found, cause: Exception, home: str | None) -> ConfigError:
+    """`home` is BullMQ's schema, for a feed."""
     schema = found.fences[0]
     grants = (
-        f"GRANT EXECUTE ON PROCEDURE {found.procedure}.interrex_run TO ROLE"
-        if "interrex_run" in str(cause).partition("\n")[0]
-        else f"GRANT USAGE ON SCHEMA {schema} TO ROLE; "
+        f"GRANT USAGE ON SCHEMA {schema} TO ROLE; "
         f"GRANT EXECUTE ON FUNCTION {schema}.interrex_fence TO ROLE; "
         f"GRANT SELECT, INSERT, UPDATE ON {schema}.interrex_fences TO ROLE"
     )
+    if "interrex_run" in str(cause).partition("\n")[0]:
+        grants = f"GRANT EXECUTE ON PROCEDURE {found.procedure}.interrex_run TO ROLE"
+    elif home:
+        grants += (
+            f"; GRANT SELECT, INSERT, UPDATE, DELETE ON {schema}.interrex_fences, "
+            f'"{home}".interrex_feeds, "{home}".interrex_feed_checkpoints TO ROLE'
+        )
     return ConfigError(
         "the queue's role may not use the fence, so no job was added. With its name for ROLE, "
         f"run: {grants}",

@@ -38,6 +38,7 @@ HEADLINE = (
     (Section("footprint", "harness.footprint:run", 360),),
     (Section("application", "harness.application:run", 360, (NODE_24,)),),
     (Section("fenced-add", "harness.fenced_add:run", 360),),
+    (Section("postgres-feeds", "harness.postgres_feeds:run", 360),),
     (Section("cost", "harness.cost:run", 180),),
     (Section("handover", "harness.handover:run", 900, (SEMAPHORE,)),),
     (Section("advisory", "harness.postgres_rival:run", 480),),

@@ -36,8 +36,8 @@ function eventLog(length = 0, toItem = itemOf) {
 }
 
 /** The first block of that language under a heading of docs/guides/sources.md. */
-function recipe(heading, language = 'js') {
-  const page = readFileSync(`${__dirname}/../../../docs/guides/sources.md`, 'utf8');
+function recipe(heading, language = 'js', guide = 'sources') {
+  const page = readFileSync(`${__dirname}/../../../docs/guides/${guide}.md`, 'utf8');
   return page.split(`\n## ${heading}`)[1].split(`\`\`\`${language}\n`)[1].split('```')[0];
 }
 

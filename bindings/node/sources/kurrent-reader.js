@@ -8,6 +8,7 @@ const { failure } = require('../supervision/interruption.js');
 const { abortedOr } = require('../common/signals.js');
 const { IDLE_MS, bounded } = require('./common.js');
 
+/** @import { Logged } from './kurrent-all.js' */
 /** @import { KurrentEvent } from './stream-types.js' */
 /** @typedef {{ entry: KurrentEvent, event?: KurrentEvent }} Resolved `entry` is in this stream, and is the event or a link to it. */
 
@@ -60,6 +61,27 @@ class KurrentReader {
     return found;
   }
 
+  /** Events of `$all`, with links unresolved. @param {object} options */
+  async all(options) {
+    const page = await this.#ask(() => this.#read(options));
+    return (page ?? []).map(({ entry }) => /** @type {Logged} */ (entry));
+  }
+
+  /**
+   * The positions no longer tell what was delivered, but the time up to which the feed was complete does.
+   *
+   * @param {string} problem @param {number | null | undefined} completeAt
+   * @param {(ms: number) => Promise<string | undefined>} positionBefore @param {boolean} mayBeHidden
+   */
+  async stop(problem, completeAt, positionBefore, mayBeHidden) {
+    const last = completeAt ? await positionBefore(completeAt) : undefined;
+    const advice =
+      last &&
+      `If it is the wrong database, correct that. To skip its events from before ${new Date(Number(completeAt)).toISOString()}, ` +
+        'when the feed was last complete, and repeat any later ones';
+    return new FeedStop(`${this.who} ${problem}`, last ?? null, advice, mayBeHidden);
+  }
+
   /** Revisions below this were truncated or deleted. */
   async truncatedBefore() {
     const { metadata } = await this.#ask(() =>
@@ -103,7 +125,10 @@ class KurrentReader {
   async #read(options) {
     const page = [];
     try {
-      const events = this.#client.readStream(this.#stream, { ...options, ...LEADER });
+      const events =
+        this.#stream === '$all'
+          ? this.#client.readAll({ ...options, ...LEADER })
+          : this.#client.readStream(this.#stream, { ...options, ...LEADER });
       const iterator = events[Symbol.asyncIterator]();
       // Each event has its own time limit, or a page would never arrive over a slow link.
       for (let next; !(next = await bounded(iterator.next(), 'it', this.#signal)).done;) {
@@ -131,4 +156,4 @@ class KurrentReader {
   }
 }
 
-module.exports = { KurrentReader };
+module.exports = { KurrentReader, LEADER, PAGE };

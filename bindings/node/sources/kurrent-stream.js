@@ -7,6 +7,7 @@
 const { argumentError, checkOptions, refusal } = require('../common/arguments.js');
 const { FeedStop, reports } = require('../feed/stop.js');
 const { checkContext, checkToJobs, jobsOf } = require('./common.js');
+const { kurrentAll } = require('./kurrent-all.js');
 const { KurrentReader } = require('./kurrent-reader.js');
 
 /** @import { FeedPosition } from '../feed/types.js' */
@@ -66,35 +67,32 @@ async function problemOf(reader, cursor, page) {
   return null;
 }
 
-/**
- * The revisions no longer tell what was delivered, but the time up to which the feed was complete does.
- *
- * @param {KurrentReader} reader @param {Cursor} cursor @param {string} problem @param {number | null} [completeAt]
- */
-async function stopFor(reader, cursor, problem, completeAt) {
-  const last = completeAt ? await reader.lastBefore(completeAt) : undefined;
-  const advice =
-    last &&
-    `If it is the wrong database, correct that. To skip its events from before ${new Date(Number(completeAt)).toISOString()}, ` +
-      'when the feed was last complete, and repeat any later ones';
+/** @param {KurrentReader} reader @param {Cursor} cursor @param {string} problem @param {number | null} [completeAt] */
+function stopFor(reader, cursor, problem, completeAt) {
+  const positionBefore = async (/** @type {number} */ ms) => {
+    const last = await reader.lastBefore(ms);
+    return last && format(cursorAt(last));
+  };
   // Without an id, a later event of that revision would pass for the delivered one.
-  return new FeedStop(
-    `${reader.who} ${problem}`,
-    last ? format(cursorAt(last)) : null,
-    advice,
-    !cursor.id,
-  );
+  return reader.stop(problem, completeAt, positionBefore, !cursor.id);
 }
 
 /** @type {typeof Types.kurrentStream<any>} */
 const kurrentStream = (client, options, toJobs) => {
   if (typeof client?.readStream !== 'function' || typeof client.subscribeToStream !== 'function')
     throw argumentError('kurrentStream() needs a KurrentDBClient of @kurrent/kurrentdb-client');
-  checkOptions(options, 'kurrentStream', ['stream']);
-  const { stream } = options;
-  if (typeof stream !== 'string' || stream === '' || stream === '$all')
-    throw refusal('stream', stream, 'the name of one stream, such as "$ce-order"', 'string');
+  checkOptions(options, 'kurrentStream', ['stream', 'filter']);
+  const { stream, filter } = options;
+  if (typeof stream !== 'string' || stream === '')
+    throw refusal(
+      'stream',
+      stream,
+      'the name of a stream, such as "$ce-order" or "$all"',
+      'string',
+    );
   checkToJobs(toJobs);
+  if (stream === '$all') return kurrentAll(client, filter, toJobs);
+  if (filter !== undefined) throw argumentError('KurrentDB can filter only the stream "$all"');
 
   return async function* (context) {
     checkContext(context);

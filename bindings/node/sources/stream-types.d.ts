@@ -41,14 +41,19 @@ export interface KurrentEvent<Data = unknown> {
   metadata: unknown;
 }
 
+/** What `eventTypeFilter`, `streamNameFilter` or `excludeSystemEvents` of KurrentDB's client returns, without `checkpointReached`. */
+export type KurrentFilter = { filterOn: string; checkpointInterval: number } & (
+  { regex: string } | { prefixes: string[] }
+);
+
 /**
  * Follows a stream of KurrentDB, and stops the feed if unread events are gone or the stream was replaced. System events and links
- * to deleted events give no job.
+ * to deleted events give no job. In `$all`, no link gives a job, and deleted events go unnoticed.
  *
  * @param client - A `KurrentDBClient` of `@kurrent/kurrentdb-client`.
  */
 export function kurrentStream<Data = unknown>(
   client: { readStream(stream: string): unknown; subscribeToStream(stream: string): unknown },
-  options: { stream: string },
+  options: { stream: string; filter?: undefined } | { stream: '$all'; filter?: KurrentFilter },
   toJobs: ToJobs<KurrentEvent<Data>>,
 ): StreamSource;

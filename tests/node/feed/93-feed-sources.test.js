@@ -64,9 +64,22 @@ it('the sources compile against their clients', (t) => {
      declare const election: import('${bindings}/index.js').Election;
      declare const queue: import('bullmq-6').Queue;
      declare const client: import('@kurrent/kurrentdb-client').KurrentDBClient;
+     import { eventTypeFilter } from '@kurrent/kurrentdb-client';
+     import { FeedQueue, type FeedContext } from '@interrex/nestjs';
+     declare const filter: ReturnType<typeof eventTypeFilter>;
+     // @ts-expect-error Only $all has filters.
+     kurrentStream(client, { stream: 'orders', filter }, () => []);
+     class Orders {
+       @FeedQueue('invoices', { name: 'orders' })
+       async *read(context: FeedContext) {
+         yield* kurrentStream(client, { stream: '$all', filter }, () => [])(context);
+       }
+     }
+     { ${recipe("KurrentDB's", 'ts')} }
      ${recipe('KurrentDB', 'ts')}`,
   );
-  const flags = '--ignoreConfig --noEmit --strict --skipLibCheck --module node20 --types node';
+  const flags =
+    '--ignoreConfig --noEmit --strict --skipLibCheck --module node20 --types node --experimentalDecorators';
   const words = [require.resolve('typescript/bin/tsc'), ...flags.split(' '), `${folder}/recipe.ts`];
   const { status, stdout } = spawnSync(process.execPath, words, { encoding: 'utf8' });
   assert.deepEqual([stdout, status], ['', 0]);

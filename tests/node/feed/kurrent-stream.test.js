@@ -163,6 +163,6 @@ describe('kurrentStream', { concurrency: 4, timeout: 120_000 }, () => {
     assert.deepEqual([last.jobs, await follow(last.position).read()], [[], []]);
     await assert.rejects(follow('end').read(), /a revision such as/);
     assert.throws(() => kurrentStream({}, { stream: STREAM }, toJobs), /KurrentDBClient/);
-    assert.throws(() => kurrentStream(client, { stream: '$all' }, toJobs), /one stream/);
+    assert.throws(() => kurrentStream(client, { stream: '' }, toJobs), /name of a stream/);
   });
 });

@@ -1,11 +1,11 @@
 'use strict';
-// The real client of KurrentDB, and an imitation of the server's gRPC reads for one stream of links.
+// The real client of KurrentDB, and an imitation of the server's gRPC reads for one stream of links and for `$all`.
 
 const { randomUUID } = require('node:crypto');
 const path = require('node:path');
 const { promisify } = require('node:util');
 const grpc = require('@grpc/grpc-js');
-const { KurrentDBClient } = require('@kurrent/kurrentdb-client');
+const { KurrentDBClient, eventTypeFilter, streamNameFilter } = require('@kurrent/kurrentdb-client');
 
 const generated = (name) =>
   require(
@@ -42,7 +42,89 @@ function record(stream, revision, type, data, metadata = {}, created = CREATED) 
   return event;
 }
 
+/** `$all`, after the server's AllReader and AllSubscriptionFiltered. Each record takes 100 bytes. */
+class Log {
+  events = [];
+  subscriptions = new Map();
+  /** The commit position from which each subscription began. */
+  starts = [];
+  window = 32;
+  end = 100;
+
+  append(values, type = 'Placed', created = CREATED, target = undefined) {
+    for (const data of values) {
+      const [at, stream] = [this.end, `${type.toLowerCase()}-${data}`];
+      const event = record(stream, 0, type, data, {}, created);
+      event.setCommitPosition(`${at}`).setPreparePosition(`${at}`);
+      this.events.push({ at, stream, type, event, target });
+      this.end += 100;
+      for (const send of this.subscriptions.values()) send(this.events.at(-1));
+    }
+  }
+
+  /** As a projection does for the latest event. */
+  link() {
+    this.append([''], '$>', CREATED, this.events.at(-1).event);
+  }
+
+  /** No subscription survives that. */
+  restore(count) {
+    this.subscriptions.clear();
+    this.end = this.events[count].at;
+    this.events.length = count;
+  }
+
+  read(call, options) {
+    const all = options.getAll();
+    const position = all.getPosition();
+    const commit = all.hasEnd() ? Infinity : Number(position?.getCommitPosition() ?? 0);
+    const prepare = all.hasEnd() ? Infinity : Number(position?.getPreparePosition() ?? 0);
+    const reply = ({ event, target }) =>
+      target && options.getResolveLinks() ? response(target, event) : response(event);
+    const isAfter = ({ at }) => at > commit || (at === commit && at > prepare);
+    if (options.hasSubscription()) {
+      this.starts.push(commit);
+      return this.#subscribe(call, options.getFilter(), isAfter, reply);
+    }
+    // Forwards, the position is included. Backwards, it must be at or after the record's end.
+    const found = options.getReadDirection()
+      ? this.events.filter(({ at }) => !isAfter({ at: at + 100 })).reverse()
+      : this.events.filter(({ at }) => at >= commit);
+    const visible = found.filter(({ type }) => type !== '$epoch-information');
+    for (const entry of visible.slice(0, Number(options.getCount()))) call.write(reply(entry));
+    call.end();
+  }
+
+  #subscribe(call, filter, isAfter, reply) {
+    const rule = filter?.getEventType() ?? filter?.getStreamIdentifier();
+    const matches = (text) =>
+      rule.getRegex()
+        ? new RegExp(rule.getRegex()).test(text)
+        : rule.getPrefixList().some((prefix) => text.startsWith(prefix));
+    let [count, isLive] = [0, false];
+    const send = (entry) => {
+      if (!isAfter(entry)) return; // also if the position is beyond the log's end
+      if (!filter || matches(filter.hasEventType() ? entry.type : entry.stream))
+        call.write(reply(entry));
+      if (!filter || ++count % this.window) return;
+      // While it catches up, a checkpoint is a page's start, which is no event's position.
+      const checkpoint = new ReadResp.Checkpoint()
+        .setCommitPosition(`${entry.at}`)
+        .setPreparePosition(`${isLive ? entry.at : 0}`);
+      call.write(new ReadResp().setCheckpoint(checkpoint));
+    };
+    this.events.forEach(send);
+    isLive = true;
+    call.write(new ReadResp().setCaughtUp(new ReadResp.CaughtUp()));
+    this.subscriptions.set(
+      call.once('close', () => this.subscriptions.delete(call)),
+      send,
+    );
+  }
+}
+
 class Imitation {
+  all = new Log();
   events = [];
   subscriptions = new Set();
   truncateBefore = 0;
@@ -74,6 +156,7 @@ class Imitation {
       return;
     }
     const options = call.request.getOptions();
+    if (options.hasAll()) return this.all.read(call, options);
     const stream = options.getStream();
     const from = (revision) => this.events.slice(Math.max(revision, this.truncateBefore));
     if (options.hasSubscription()) {
@@ -114,4 +197,4 @@ async function startKurrent(t) {
   };
 }
 
-module.exports = { CREATED, STREAM, startKurrent };
+module.exports = { CREATED, STREAM, eventTypeFilter, startKurrent, streamNameFilter };

@@ -5,8 +5,8 @@ from __future__ import annotations
 import sys
 
 from harness.failover import BENCH
+from harness.postgres import postgres
 from harness.results import Results, text
-from harness.server import postgres
 from harness.turns import in_turns, medians
 
 PROGRAMS = {

@@ -62,7 +62,7 @@ async def test_behind_pgbouncer_each_event_gets_one_job_in_order(server, electio
 
 async def test_a_refused_event_is_named(server, election, queue, name):
     feed = feed_queue(queue, election, counting(100, bad=70), name="orders")
-    await until(lambda: (error := feed.status().last_error) and error.position == 70)
+    await until(lambda: feed.status().last_error_position == 70)
     assert numbers_in(server, name) == list(range(1, 70))
     await feed.stop()
 

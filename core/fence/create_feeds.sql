@@ -14,7 +14,8 @@
             checkpoint_bytes bigint NOT NULL,
             created_at bigint,
             next_job text,
-            untaken_at bigint
+            untaken_at bigint,
+            checked_at bigint
         );
         CREATE TABLE IF NOT EXISTS interrex_feed_checkpoints (
             key text NOT NULL,

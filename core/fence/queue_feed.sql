@@ -12,6 +12,7 @@ DECLARE
     operation text := request->>'operation';
     own_key text := request->>'key';
     own_queue text := request->>'queue';
+    checks_workers boolean := (request->>'checksWorkers')::boolean AND request ? 'token';
     now_ms bigint := extract(epoch FROM clock_timestamp()) * 1000;
     feed interrex_feeds;
     before interrex_feeds;
@@ -34,23 +35,25 @@ BEGIN
     SET LOCAL enable_seqscan = off;
     SET LOCAL enable_bitmapscan = off;
     -- Since when jobs have been due, and no worker has taken or run any. Before a write, whose jobs none can have taken yet.
-    IF (request->>'checksWorkers')::boolean AND request ? 'token' AND feed.key IS NOT NULL THEN
+    -- Of a stream of writes, one a second looks.
+    IF checks_workers AND feed.key IS NOT NULL AND (operation <> 'write' OR coalesce(abs(now_ms - feed.checked_at) >= 1000, true)) THEN
+        feed.checked_at := CASE operation WHEN 'write' THEN now_ms ELSE feed.checked_at END;
         SELECT coalesce(
             -- The job that was next, unless it was taken: its place would also change when another is put before it.
             (SELECT before.next_job FROM job WHERE queue = own_queue AND id = substring(before.next_job FROM '^(.*)/\d+$')
-                AND state = 'waiting' AND id || '/' || attempts_started = before.next_job),
+                AND state::text = 'waiting' AND id || '/' || attempts_started = before.next_job),
             (SELECT id || '/' || attempts_started FROM job WHERE queue = own_queue AND state = 'waiting' ORDER BY priority, seq LIMIT 1),
             (SELECT id FROM job WHERE queue = own_queue AND state = 'delayed' AND process_at_ms <= now_ms ORDER BY process_at_ms LIMIT 1),
             (SELECT id FROM job WHERE queue = own_queue AND state = 'active' ORDER BY locked_until_ms LIMIT 1))
         INTO feed.next_job
-        WHERE NOT EXISTS (SELECT FROM job WHERE queue = own_queue AND state = 'active' AND locked_until_ms > now_ms)
+        WHERE (SELECT id FROM job WHERE queue = own_queue AND state = 'active' AND locked_until_ms > now_ms ORDER BY locked_until_ms LIMIT 1) IS NULL
             AND NOT EXISTS (SELECT FROM meta WHERE queue = own_queue AND field = 'paused')
             AND NOT EXISTS (SELECT FROM rate_limit WHERE queue = own_queue AND expire_at_ms > now_ms);
         feed.untaken_at := CASE WHEN feed.next_job = before.next_job THEN before.untaken_at WHEN feed.next_job IS NOT NULL THEN now_ms END;
-        -- Healthy workers often leave a job for a moment, which is not worth a new report of the feed.
-        IF now_ms - feed.untaken_at >= 60000 THEN
-            answer := jsonb_build_object('untakenAt', feed.untaken_at);
-        END IF;
+    END IF;
+    -- Healthy workers often leave a job for a moment, which is not worth a new report of the feed.
+    IF checks_workers AND now_ms - feed.untaken_at >= 60000 THEN
+        answer := jsonb_build_object('untakenAt', feed.untaken_at);
     END IF;
 
     IF operation = 'write' AND feed.stamp = request->>'expected' THEN
@@ -116,7 +119,7 @@ BEGIN
         WHERE key = own_key AND ends_at > CASE request->>'extent' WHEN 'all' THEN 0 ELSE feed.checkpoint_bytes - 1024 END
             AND ends_at <= feed.checkpoint_bytes;
     ELSIF operation = 'create' AND feed.key IS NULL THEN
-        feed := (own_key, 1, request->>'stamp', request->>'election', '', 0, 0, 0, '*', '', 0, now_ms, NULL, NULL);
+        feed := (own_key, 1, request->>'stamp', request->>'election', '', 0, 0, 0, '*', '', 0, now_ms, NULL, NULL, NULL);
     ELSIF operation = 'stop' AND feed.seek = (request->>'seeks')::bigint AND feed.election = request->>'election' AND feed.stop = '' THEN
         feed.stamp := request->>'stamp';
         feed.stop := request->>'stop';
@@ -125,7 +128,7 @@ BEGIN
         feed := (own_key, 1, request->>'stamp', request->>'election', request->>'position',
             coalesce(feed.seek, (request->>'knownSeeks')::bigint) + 1, coalesce(feed.events, (request->>'knownEvents')::bigint),
             coalesce(feed.starts, 0), '*', '', CASE feed.position WHEN request->>'position' THEN feed.checkpoint_bytes ELSE 0 END,
-            feed.created_at, feed.next_job, feed.untaken_at);
+            feed.created_at, feed.next_job, feed.untaken_at, feed.checked_at);
         operation := 'unfence';
     END IF;
     IF operation = 'unfence' THEN
@@ -138,9 +141,9 @@ BEGIN
         INSERT INTO interrex_feeds SELECT feed.*;
     ELSIF feed IS DISTINCT FROM before THEN
         UPDATE interrex_feeds
-        SET (stamp, election, position, seek, events, starts, digest, stop, checkpoint_bytes, next_job, untaken_at) = (feed.stamp,
+        SET (stamp, election, position, seek, events, starts, digest, stop, checkpoint_bytes, next_job, untaken_at, checked_at) = (feed.stamp,
             feed.election, feed.position, feed.seek, feed.events, feed.starts, feed.digest, feed.stop, feed.checkpoint_bytes,
-            feed.next_job, feed.untaken_at)
+            feed.next_job, feed.untaken_at, feed.checked_at)
         WHERE key = own_key;
     END IF;
 

@@ -4,6 +4,7 @@
 
 const { randomUUID } = require('node:crypto');
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
+const { setImmediate: nextTurn } = require('node:timers/promises');
 const { refusal } = require('../common/arguments.js');
 const { WRITE } = require('../supervision/current.js');
 const { failure } = require('../supervision/interruption.js');
@@ -149,6 +150,9 @@ class Transfer {
       }
       this.#wakeWriter();
       if (!this.#hasRoom()) await this.#room();
+      // A large batch must not hold up the application, or the write that is on its way.
+      else if (this.#batch.entries.length > 0 && this.#batch.entries.length % BATCH_MAX === 0)
+        await nextTurn();
       if (signal.aborted) return;
     }
   }

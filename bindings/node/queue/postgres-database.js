@@ -69,8 +69,9 @@ class Database {
    * @param {unknown[]} args @param {Needs} [needs]
    */
   async call(query, args, needs = 'procedure') {
-    const { rows } = await this.#send(needs, ({ fences, procedure = '' }) =>
-      this.#backend.query(fill(texts.call, { schema: procedure }), [query(fences), args]),
+    const list = args.map((_, at) => `$${at + 2}::text`).join(', ');
+    const { rows } = await this.#send(needs, ({ fences, procedure: schema = '' }) =>
+      this.#backend.query(fill(texts.call, { schema, arguments: list }), [query(fences), ...args]),
     );
     return JSON.parse(rows[0].answer);
   }

@@ -33,6 +33,7 @@ T = TypeVar("T")
 Outcome = Literal["ended", "drained", "moved"]
 
 _BATCH_BYTES = 2**20  # so that a batch holds Redis up for milliseconds only
+_TURN_ITEMS = 100
 _SEND_TURNS = 4  # of the event loop, within which redis-py sends on an open connection
 IDLE_POLL_S = 1.0  # between two reviews of the source
 # An idle feed looks for a seek or a loss of data ever more rarely.
@@ -149,6 +150,9 @@ class Transfer:
                 self._append(item, entry)
                 self._wake_writer.set()
                 await self._room()
+                # A large batch must not hold up the application, or the write that is on its way.
+                if (count := len(self._batch.entries)) and count % _TURN_ITEMS == 0:
+                    await asyncio.sleep(0)
         finally:
             if hasattr(items, "aclose"):
                 # A clean-up that hangs must not hide the error of an item.

@@ -110,8 +110,9 @@ class Database:
         """
 
         async def send(found: _Found) -> Any:
-            text = filled("queue_call", schema=escaped(found.procedure or ""))
-            return await self._connection.run(text, [query(found.fences), list(args)])
+            arguments = ", ".join(f"${at + 2}::text" for at in range(len(args)))
+            text = filled("queue_call", schema=escaped(found.procedure or ""), arguments=arguments)
+            return await self._connection.run(text, [query(found.fences), *args])
 
         return json.loads((await self._send(send, needs=needs)).rows[0][0])
 

@@ -27,3 +27,9 @@
             EXECUTE 'REVOKE ALL ON TABLE interrex_feeds, interrex_feed_checkpoints FROM PUBLIC, ' || api_roles;
         END IF;
     END IF;
+    IF to_regproc('interrex_feed_1') IS NULL THEN
+--#include create_feed_function.sql
+        IF api_roles IS NOT NULL THEN
+            EXECUTE 'REVOKE ALL ON FUNCTION interrex_feed_1 FROM PUBLIC, ' || api_roles;
+        END IF;
+    END IF;

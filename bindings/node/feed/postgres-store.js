@@ -1,5 +1,5 @@
 'use strict';
-// Sends a feed's jobs and position as one call of core/fence/queue_feed.sql. The queue's own addBulk builds each job, with its
+// Sends a feed's jobs and position as one call of core/fence/create_feed_function.sql. The queue's own addBulk builds each job, with its
 // defaults and checks, on a backend that only records the command. The queue itself is left as it is.
 
 const { randomUUID } = require('node:crypto');
@@ -52,8 +52,6 @@ class PostgresStore {
   #database;
   #common;
   #addBulk;
-  /** @type {{ fences: string[], text: string } | undefined} */
-  #query;
 
   /**
    * @param {any} queue @param {string} name @param {string} election
@@ -136,11 +134,7 @@ class PostgresStore {
   /** @param {object} request @param {Token} [token] @returns {Promise<Stored & { words?: string }>} */
   async #send(request, token, jobs = '') {
     const all = { ...this.#common, stamp: randomUUID(), token: token && print(token), ...request };
-    const query = (/** @type {string[]} */ fences) => {
-      if (this.#query?.fences !== fences)
-        this.#query = { fences, text: fill(texts.feed, { schema: fences[0] }) };
-      return this.#query.text;
-    };
+    const query = (/** @type {string[]} */ [schema]) => fill(texts.feed, { schema });
     const stored = await this.#database.call(query, [JSON.stringify(all), jobs], 'feeds');
     return { ...ABSENT, ...stored };
   }

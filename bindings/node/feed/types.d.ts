@@ -95,7 +95,7 @@ export interface FeedStatus<Position extends FeedPosition = FeedPosition> {
 
 export interface Feed<Position extends FeedPosition = FeedPosition> {
   readonly name: string;
-  /** Reads the stored position from the queue's Redis. */
+  /** Reads the stored position from the queue's server. */
   position(): Promise<Position | undefined>;
   /** Sets the position, from any instance; `undefined` starts over. Nothing that was read earlier is added afterwards. */
   seek(position: Position | undefined): Promise<void>;

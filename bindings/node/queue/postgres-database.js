@@ -167,7 +167,7 @@ function denied({ fences: [schema], procedure }, cause, home) {
     `GRANT USAGE ON SCHEMA ${schema} TO ROLE; GRANT EXECUTE ON FUNCTION ${schema}.interrex_fence TO ROLE; ` +
     `GRANT SELECT, INSERT, UPDATE ON ${schema}.interrex_fences TO ROLE`;
   const ofFeeds = home
-    ? `; GRANT SELECT, INSERT, UPDATE, DELETE ON ${schema}.interrex_fences, "${home}".interrex_feeds, "${home}".interrex_feed_checkpoints TO ROLE`
+    ? `; GRANT SELECT, INSERT, UPDATE, DELETE ON ${schema}.interrex_fences, "${home}".interrex_feeds, "${home}".interrex_feed_checkpoints TO ROLE; GRANT EXECUTE ON FUNCTION "${home}".interrex_feed_1 TO ROLE`
     : '';
   const grants = cause.message.includes('interrex_run')
     ? `GRANT EXECUTE ON PROCEDURE ${procedure}.interrex_run TO ROLE`

@@ -41,7 +41,7 @@ class Feed:
         return f"<Feed {self._election.name!r} {self._election._life.describe()}>"
 
     async def position(self) -> Position | None:
-        """Read the stored position from the queue's Redis; None before the first item."""
+        """Read the stored position from the queue's server; None before the first item."""
         return decode((await self._store.read()).position)
 
     async def seek(self, position: Position | None) -> None:

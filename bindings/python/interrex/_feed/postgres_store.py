@@ -1,4 +1,4 @@
-"""Sends a feed's jobs and position as one call of core/fence/queue_feed.sql.
+"""Sends a feed's jobs and position as one call of core/fence/create_feed_function.sql.
 
 The queue's own ``addBulk`` builds each job, with its defaults, on a backend that only records the
 command. The queue itself is left as it is. Keys and requests are those of Node's feeds.
@@ -21,7 +21,7 @@ from interrex._feed.item import Jobs
 from interrex._feed.postgres_connection import PostgresConnection
 from interrex._feed.store import Batch, Entry, Extent, Mark, Stored
 from interrex._queue.gate import _refusing
-from interrex._queue.postgres_database import Database, Needs, escaped, filled
+from interrex._queue.postgres_database import Database, Needs, filled
 from interrex._queue.register import encoded
 from interrex._types import Token
 
@@ -149,7 +149,7 @@ class PostgresStore:
             request["token"] = fence.print(token)
         return await _refusing(
             self._database.call(
-                lambda fences: filled("queue_feed", schema=escaped(fences[0])),
+                lambda fences: filled("queue_feed", schema=fences[0]),
                 [json.dumps(request), jobs],
                 Needs.FEEDS,
             )

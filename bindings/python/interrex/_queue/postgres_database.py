@@ -79,10 +79,10 @@ def filled(text: str, **parts: str) -> str:
 
 def passing(fences: Sequence[str], resource: str, token: str) -> str:
     """Return the condition that passes these fences. `resource` and `token` are SQL."""
-    return " AND ".join(f"{escaped(it)}.interrex_fence({resource}, {token})" for it in fences)
+    return " AND ".join(f"{_escaped(it)}.interrex_fence({resource}, {token})" for it in fences)
 
 
-def escaped(schema: str) -> str:
+def _escaped(schema: str) -> str:
     """BullMQ would take a dollar sign in a name for a parameter."""
     return "U&" + schema.replace("$", r"\0024") if "$" in schema else schema
 
@@ -111,7 +111,7 @@ class Database:
 
         async def send(found: _Found) -> Any:
             arguments = ", ".join(f"${at + 2}::text" for at in range(len(args)))
-            text = filled("queue_call", schema=escaped(found.procedure or ""), arguments=arguments)
+            text = filled("queue_call", schema=_escaped(found.procedure or ""), arguments=arguments)
             return await self._connection.run(text, [query(found.fences), *args])
 
         return json.loads((await self._send(send, needs=needs)).rows[0][0])
@@ -202,7 +202,8 @@ def _denied(found: _Found, cause: Exception, home: str | None) -> ConfigError:
     elif home:
         grants += (
             f"; GRANT SELECT, INSERT, UPDATE, DELETE ON {schema}.interrex_fences, "
-            f'"{home}".interrex_feeds, "{home}".interrex_feed_checkpoints TO ROLE'
+            f'"{home}".interrex_feeds, "{home}".interrex_feed_checkpoints TO ROLE; '
+            f'GRANT EXECUTE ON FUNCTION "{home}".interrex_feed_1 TO ROLE'
         )
     return ConfigError(
         "the queue's role may not use the fence, so no job was added. With its name for ROLE, "

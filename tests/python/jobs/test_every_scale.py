@@ -1,4 +1,4 @@
-"""The work of `every` for one tick or one change does not grow with the number of idle jobs."""
+"""The work of `every` for one tick or one change does not grow with the number of other jobs."""
 
 import asyncio
 import gc
@@ -39,24 +39,25 @@ async def count_lines(fn):
     return count
 
 
+async def tick_thrice(election):
+    runs = asyncio.Queue()
+    job = election.every("busy", 0.05, runs.put, retry=False)
+    for _ in range(3):
+        await runs.get()
+    job.stop()
+
+
 @pytest.mark.parametrize("idle_period", [YEAR_S, "0 0 29 2 *"])
 async def test_a_new_job_and_its_ticks_visit_no_idle_job(name, idle_period):
-    async def tick_thrice():
-        runs = asyncio.Queue()
-        job = election.every("busy", 0.05, runs.put, retry=False)
-        for _ in range(3):
-            await runs.get()
-        job.stop()
-
     async with asyncio.timeout(90), aio.Election(name, url="memory:", **LASTING) as election:
         await election.wait_leader()
-        alone = await count_lines(tick_thrice)
+        alone = await count_lines(lambda: tick_thrice(election))
         for index in range(1000):
             election.every(f"idle-{index}", idle_period, asyncio.sleep, retry=False)
         while len(await election.jobs()) <= 1000:  # noqa: ASYNC110
             await asyncio.sleep(0.05)
         # The least, because the answers for the idle jobs may still be arriving.
-        assert min([await count_lines(tick_thrice) for _ in range(5)]) < 3 * alone
+        assert min([await count_lines(lambda: tick_thrice(election)) for _ in range(5)]) < 3 * alone
 
 
 def test_a_removed_job_is_freed_before_its_next_tick(name):
@@ -111,3 +112,30 @@ def test_timers_follow_steps_of_the_clock(period):
     assert timers.take_due(120_000) == plans
     assert (timers.take_due(6_000_001), timers.earliest()) == (plans, 6_060_000)
     assert (timers.take_due(179_999), timers.earliest()) == ([], 180_000)
+
+
+@pytest.mark.parametrize("state", ["running", "waiting"])
+async def test_a_new_job_and_its_ticks_visit_no_busy_job(name, state):
+    """Each answer is an event, so jobs that are due together would take quadratic time."""
+    started, may_end = asyncio.Queue(), asyncio.Event()
+
+    async def hold(_):
+        started.put_nowait(None)
+        await may_end.wait()
+
+    async with asyncio.timeout(90), aio.Election(name, url="memory:", **LASTING) as election:
+        await election.wait_leader()
+        alone = await count_lines(lambda: tick_thrice(election))
+        jobs = [election.every(f"busy-{index}", 1, hold, retry=False) for index in range(300)]
+        for _ in jobs:
+            await started.get()
+        if state == "running":
+            for job in jobs:
+                job.stop()
+        else:
+            await asyncio.sleep(1.1)  # the next tick of each waits for its run
+        least = min([await count_lines(lambda: tick_thrice(election)) for _ in range(5)])
+        for job in jobs:
+            job.stop()
+        may_end.set()
+        assert least < 2 * alone

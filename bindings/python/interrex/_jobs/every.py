@@ -19,8 +19,9 @@ from interrex._jobs.awaited_thread import outlasting_its_thread
 from interrex._jobs.methods import TaskJobs, ThreadJobs, check_function
 from interrex._jobs.once import Call, Once
 from interrex._jobs.options import schedule_options
-from interrex._jobs.period_agenda import Agenda, Turn
+from interrex._jobs.period_agenda import Agenda
 from interrex._jobs.period_plan import Plan
+from interrex._jobs.period_turns import Turn
 from interrex._jobs.reminder import remind
 from interrex._member.lead import Leadership
 from interrex._member.life import Life

@@ -10,7 +10,6 @@ import collections
 import contextlib
 import functools
 from collections.abc import Iterator
-from typing import NamedTuple
 
 from interrex._calls.run_now import Offer, RunRequest
 from interrex._common.background import LOGGER
@@ -18,28 +17,16 @@ from interrex._errors import InterrexError
 from interrex._jobs.attempts import Unattended
 from interrex._jobs.declaration import Declaration
 from interrex._jobs.ending import Ending
-from interrex._jobs.once import Call, Once
+from interrex._jobs.once import Once
 from interrex._jobs.period_plan import Plan, now_ms
 from interrex._jobs.period_timers import Timers
+from interrex._jobs.period_turns import Turn, Turns
 from interrex._jobs.running import Running
 from interrex._member.life import Life
 from interrex._member.process import Waiting
-from interrex._member.requests import Pending
 from interrex._once import Mode, Outcome
 
 _SLEEP_MAX_MS = 10_000  # a wait follows neither a step of the wall clock nor a suspended machine
-
-
-class Turn(NamedTuple):
-    """A request to the ledger, which may become a run."""
-
-    plan: Plan
-    call: Call
-    pending: Pending
-    manual: RunRequest | None
-
-    def is_ready(self) -> bool:
-        return self.pending.settled is not None or bool(self.manual and self.manual.is_aborted)
 
 
 class Agenda:
@@ -57,8 +44,9 @@ class Agenda:
         self._answered: collections.deque[Plan] = collections.deque()  # any thread adds
         self._repeats: collections.deque[tuple[Plan, Once]] = collections.deque()  # likewise
         self._refused: set[Plan] = set()
-        self._turns: list[Turn] = []
+        self._turns = Turns(life, wait)
         self._running: Running[Plan] = Running()
+        self._warnings_seen = life.warnings
         self._offer = Offer(life, plans.get)
         self._offer.open()
 
@@ -71,11 +59,11 @@ class Agenda:
         return self.is_over() and not self._turns
 
     def has_work(self) -> bool:
-        if any(turn.is_ready() for turn in self._turns):
+        if self._turns.has_ready():
             return True
         if self.is_over():
             return not self._turns
-        if self._running.has_newly_abandoned():
+        if self._life.warnings != self._warnings_seen:
             return True
         return bool(self._changed or self._answered or self._repeats or self._offer.waiting)
 
@@ -114,9 +102,7 @@ class Agenda:
         """Make the requests that are due, and yield those that are to be run here."""
         if not self.is_over():
             self._follow_plans()
-            for call, plan in self._running.take_abandoned():
-                if call.once.repeats_failures:
-                    self._repeats.append((plan, call.once))
+            self._repeat_abandoned()
             for _ in range(len(self._repeats)):
                 plan, once = self._repeats.popleft()
                 if plan in self._timers:
@@ -130,8 +116,7 @@ class Agenda:
                     self._ask(plan, plan.manual_request(request.tick), request)
                 except InterrexError as error:
                     request.fail(error)
-        for turn in [it for it in self._turns if it.is_ready()]:
-            self._turns.remove(turn)
+        for turn in self._turns.take_ready():
             settled = turn.pending.settled
             if settled and settled.token and (turn.manual is None or turn.manual.commit()):
                 if turn.manual:
@@ -145,8 +130,8 @@ class Agenda:
         self._is_over = True
         with contextlib.suppress(InterrexError):  # the election is closed
             self._offer.close()
-            while self._turns:
-                self._give_up(self._turns[0])
+            for turn in self._turns.take_all():
+                self._give_up(turn)
             while self._declarations:
                 self._declarations.popitem()[1].end()
 
@@ -166,10 +151,18 @@ class Agenda:
     def _drop(self, plan: Plan) -> None:
         self._timers.remove(plan)
         self._refused.discard(plan)
-        for turn in [it for it in self._turns if it.plan is plan and not it.is_ready()]:
+        for turn in self._turns.take_waiting(plan):
             self._give_up(turn)
         if declaration := self._declarations.pop(plan, None):
             declaration.end()
+
+    def _repeat_abandoned(self) -> None:
+        """The core warns when it abandons a run, so the runs need no visit at other times."""
+        if self._life.warnings != self._warnings_seen:
+            self._warnings_seen = self._life.warnings
+            for call, plan in self._running.take_abandoned():
+                if call.once.repeats_failures:
+                    self._repeats.append((plan, call.once))
 
     def _ask_for_due(self, now: int) -> None:
         for plan in self._timers.take_due(now):
@@ -203,14 +196,12 @@ class Agenda:
                 self._decline(plan, None, error)
 
     def _ask(self, plan: Plan, once: Once, manual: RunRequest | None = None) -> None:
-        call = Call(self._life, once)
         try:
-            self._turns.append(Turn(plan, call, self._wait.ask(call.request), manual))
+            self._turns.ask(plan, once, manual)
         except (InterrexError, ValueError) as error:
             self._decline(plan, manual, error)
 
     def _give_up(self, turn: Turn) -> None:
-        self._turns.remove(turn)
         turn.call.ending = Ending(Outcome.UNSTARTED)
         turn.call.end()
         self._decline(turn.plan, turn.manual, None)

@@ -33,9 +33,6 @@ class Running(Generic[T]):
                 self._watched.pop(call, None)
                 self._abandoned.pop(call, None)
 
-    def has_newly_abandoned(self) -> bool:
-        return any(call.is_abandoned() for call in self._watched.copy())
-
     def take_abandoned(self) -> list[tuple[Call, T]]:
         """Return each abandoned call once. The caller must ask for its next attempt."""
         with self._lock:

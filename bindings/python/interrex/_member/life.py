@@ -68,6 +68,7 @@ class Life:
         self.wants_login = False  # the core asks who connects
         self.transport: Transport | None = None
         self.stops = 0  # counted, so that a start that waits for its state notices one
+        self.warnings = 0  # how many the core has sent
         self.observers: list[Callable[[Event], None]] = []  # get every event; they must not wait
         self.locks: set[HeldLock] = set()  # held or asked for
         self.drain_limit = DRAIN_LIMIT_S
@@ -149,6 +150,8 @@ class Life:
                 self._trouble = self._last_error
             self.phase = "stopped"
             termination.note_stopped(self)
+        elif event.kind == "warning":
+            self.warnings += 1
         elif event.kind == "error":
             self._last_error = event.error
         elif event.kind == "defeated" and event.token and event.reason:

@@ -212,6 +212,8 @@ suite_recipes() {
     needs recipes/feed-trial node/install-queues
     waits recipes/queue-trial "${offline[@]}" node --test --test-reporter=spec tests/queue-trial/{judge,trial}.test.js
     needs recipes/queue-trial node/install-queues
+    waits recipes/outbox-trial "${offline[@]}" node --test --test-reporter=spec tests/outbox-trial/trial.test.js
+    needs recipes/outbox-trial node/install-queues
     node_file tests/planned-failover/recipe.test.js
     computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py # it has limits of its own
     early recipes/test_beside_plain.py

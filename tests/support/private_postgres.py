@@ -104,7 +104,7 @@ class Server:
             f"[databases]\n* = host=127.0.0.1 port={self.port} user=postgres\n"
             f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n"
             "auth_type = any\npool_mode = transaction\n"
-            "default_pool_size = 2\nserver_round_robin = 1\n"
+            "default_pool_size = 2\nserver_round_robin = 1\nserver_login_retry = 1\n"
             + ("ignore_startup_parameters = options\n" if self.options.for_queues else "")
         )
         path = shutil.which("pgbouncer") or "/usr/sbin/pgbouncer"

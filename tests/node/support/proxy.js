@@ -13,12 +13,14 @@ async function startProxy(t, port, delayMs = 0) {
   let stuck = new Set();
   let silent = false;
   let trigger = null;
+  let watcher = null;
   let resetEvery = Infinity;
   let requests = 0;
   const server = net.createServer((near) => {
     const far = net.connect(port, '127.0.0.1');
     near.on('data', (data) => /SUBSCRIBE\r|LISTEN "/.test(String(data)) && subscriptions.add(near));
     near.on('data', () => ++requests % resetEvery === 0 && near.resetAndDestroy());
+    near.on('data', (data) => watcher?.(data));
     let dropsReplies = false;
     near.on('data', (data) => (dropsReplies ||= trigger !== null && data.includes(trigger)));
     for (const [from, to] of [
@@ -60,6 +62,8 @@ async function startProxy(t, port, delayMs = 0) {
     jamSubscriptions: () => (stuck = new Set(subscriptions)),
     /** A connection that sends this text gets no more replies. */
     dropRepliesFrom: (text) => (trigger = text),
+    /** It sees each request first, so a fault that it begins applies to that request. */
+    watch: (listener) => (watcher = listener),
     /** One request in this many has its connection reset. */
     resetOneIn: (count) => (resetEvery = count),
     /** What was connected ends, and new connections work. */

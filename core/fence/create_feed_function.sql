@@ -72,7 +72,8 @@ BEGIN
                 BEGIN
                     entries := '[' || array_to_string(jobs[done + 1 : done + step], ',') || ']';
                     -- add_jobs_bulk is faster for many jobs, but creates two temporary tables for each call.
-                    IF (request->>'areIndependent')::boolean AND jsonb_array_length(entries) >= 32 THEN
+                    IF (request->>'areIndependent')::boolean AND jsonb_array_length(entries) >= 32
+                        AND has_database_privilege(current_database(), 'TEMPORARY') THEN
                         PERFORM FROM add_jobs_bulk(own_queue, entries);
                     ELSIF entries <> '[]' THEN
                         PERFORM FROM add_flow(entries) id WHERE id IN ('-5', '-7');
@@ -84,6 +85,15 @@ BEGIN
                 EXCEPTION WHEN data_exception OR integrity_constraint_violation OR program_limit_exceeded THEN
                     cause := CASE step WHEN 1 THEN left(SQLERRM, 300) END;
                     step := 1;
+                WHEN insufficient_privilege THEN
+                    -- BullMQ creates a sequence with a queue's first job, and its own error names only the schema.
+                    IF coalesce(has_sequence_privilege(to_regclass(job_id_seq_name(own_queue)), 'USAGE, UPDATE'),
+                        has_schema_privilege(current_schema(), 'CREATE')) THEN
+                        RAISE;
+                    END IF;
+                    RAISE insufficient_privilege USING MESSAGE = format('the queue''s role may not number its jobs, so no job was added. '
+                        'With its name for ROLE, run: CREATE SEQUENCE IF NOT EXISTS %1$I.%2$I; GRANT USAGE ON SEQUENCE %1$I.%2$I TO ROLE',
+                        current_schema(), job_id_seq_name(own_queue));
                 END;
             END LOOP;
             SELECT count(*) FILTER (WHERE has_moved), count(*) FILTER (WHERE has_moved AND item->>1 = 'true'), string_agg(item->>2, '' ORDER BY n)

@@ -1,6 +1,6 @@
 """Sends a feed's requests over the queue's client, or over a spare connection.
 
-The spare takes over once that client does not lead to the primary. Making the client reconnect
+The spare takes over while that client does not lead to the primary. Making the client reconnect
 instead would break the application's commands. The feed's own are safe to repeat.
 """
 
@@ -61,6 +61,7 @@ class Connection:
         self.client = Redis(connection_pool=client.connection_pool) if is_single else client
         self._is_bypassed = False
         self._spare: Any = None  # while it is idle
+        self._probe: asyncio.Task[None] | None = None
 
     async def send(
         self, script: Any, keys: Sequence[str], args: Sequence[Any], *, is_owner: bool
@@ -72,13 +73,16 @@ class Connection:
             return await script(keys, args)
         while True:
             if not self._is_bypassed:
+                await self.release()
                 try:
                     async with asyncio.timeout(_SILENT_S):
                         return await script(keys, args)
                 except Exception as error:
                     if not _is_silence(error) and not _is_demotion(error):
                         raise
-                self._is_bypassed = True
+                    self._is_bypassed = True
+                    if _is_silence(error) and self._probe is None:
+                        self._probe = asyncio.create_task(self._await_client())
             was_open = self._spare is not None
             try:
                 return await self._send_over_spare(script, keys, args, keeps=is_owner)
@@ -92,9 +96,18 @@ class Connection:
                 await asyncio.sleep(_RETRY_S)
 
     async def release(self) -> None:
+        if self._probe is not None:
+            self._probe.cancel()
+            self._probe, self._is_bypassed = None, False
         spare, self._spare = self._spare, None
         if spare is not None:
             await spare.disconnect(nowait=True)
+
+    async def _await_client(self) -> None:
+        """End the bypass when the client's silence does. The next request shows where it leads."""
+        with contextlib.suppress(Exception):
+            await self.client.ping()
+        self._probe, self._is_bypassed = None, False
 
     async def _send_over_spare(
         self, script: Any, keys: Sequence[str], args: Sequence[Any], *, keeps: bool

@@ -239,6 +239,7 @@ RULES = [
             *STAND_INS,
             "bindings/node/feed/activity.js",  # a source's lag and silence
             "bindings/node/feed/connection.js",  # when a request to the queue is given up
+            "bindings/node/feed/history.js",  # how long ago a feed first started
             "bindings/node/feed/start.js",  # the wait for instances that know a lost position
             "bindings/node/sources/stream-follower.js",  # whether a forced id is past; losses
             "bindings/node/feed/report.js",  # the times that a status shows

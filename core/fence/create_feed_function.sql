@@ -82,6 +82,7 @@ BEGIN
                         END IF;
                     END IF;
                     done := done + step;
+                    feed.created_at := CASE entries WHEN '[]' THEN feed.created_at END;
                 EXCEPTION WHEN data_exception OR integrity_constraint_violation OR program_limit_exceeded THEN
                     cause := CASE step WHEN 1 THEN left(SQLERRM, 300) END;
                     step := 1;
@@ -126,7 +127,7 @@ BEGIN
         WHERE key = own_key AND ends_at > CASE request->>'extent' WHEN 'all' THEN 0 ELSE feed.checkpoint_bytes - 1024 END
             AND ends_at <= feed.checkpoint_bytes;
     ELSIF operation = 'create' AND feed.key IS NULL THEN
-        feed := (own_key, 1, request->>'stamp', request->>'election', '', 0, 0, 0, '*', '', 0, now_ms, NULL, NULL, NULL);
+        feed := (own_key, 1, request->>'stamp', request->>'election', '', 0, 0, 0, '*', '', 0, (request->>'now')::bigint, NULL, NULL, NULL);
     ELSIF operation = 'stop' AND feed.seek = (request->>'seeks')::bigint AND feed.election = request->>'election' AND feed.stop = '' THEN
         feed.stamp := request->>'stamp';
         feed.stop := request->>'stop';
@@ -135,7 +136,7 @@ BEGIN
         feed := (own_key, 1, request->>'stamp', request->>'election', request->>'position',
             coalesce(feed.seek, (request->>'knownSeeks')::bigint) + 1, coalesce(feed.events, (request->>'knownEvents')::bigint),
             coalesce(feed.starts, 0), '*', '', CASE feed.position WHEN request->>'position' THEN feed.checkpoint_bytes ELSE 0 END,
-            feed.created_at, feed.next_job, feed.untaken_at, feed.checked_at);
+            NULL, feed.next_job, feed.untaken_at, feed.checked_at);
         operation := 'unfence';
     END IF;
     IF operation = 'unfence' THEN
@@ -148,7 +149,8 @@ BEGIN
         INSERT INTO interrex_feeds SELECT feed.*;
     ELSIF feed IS DISTINCT FROM before THEN
         UPDATE interrex_feeds
-        SET (stamp, election, position, seek, events, starts, digest, stop, checkpoint_bytes, next_job, untaken_at, checked_at) = (feed.stamp,
+        SET (created_at, stamp, election, position, seek, events, starts, digest, stop, checkpoint_bytes, next_job, untaken_at,
+            checked_at) = (feed.created_at, feed.stamp,
             feed.election, feed.position, feed.seek, feed.events, feed.starts, feed.digest, feed.stop, feed.checkpoint_bytes,
             feed.next_job, feed.untaken_at, feed.checked_at)
         WHERE key = own_key;

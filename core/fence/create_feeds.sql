@@ -12,7 +12,7 @@
             digest text NOT NULL,
             stop text NOT NULL,
             checkpoint_bytes bigint NOT NULL,
-            created_at bigint,
+            created_at bigint, -- the first start by its owner's clock, until a job or a seek
             next_job text,
             untaken_at bigint,
             checked_at bigint

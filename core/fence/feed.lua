@@ -8,7 +8,8 @@
 -- KEYS: 1 the feed's hash; 2 to 4 the queue's wait, paused and prioritized; then the keys of each adder.
 -- ARGV: 1 the operation, 2 the election's name, 3 a new stamp. If a space and the sender's Unix milliseconds follow the
 -- operation, the queue's workers are checked too.
---   read, create: nothing more.
+--   read:    nothing more.
+--   create:  4 the sender's Unix milliseconds, which are the feed's first start.
 --   age:     answers for how many seconds this server has kept its data at least.
 --   checkpoints: answers the source's checkpoints, of which argument 2 is "latest" or "all".
 --   unfence: deletes the fence's register, which is key 5.
@@ -20,15 +21,15 @@
 --            position, checkpoints and number of jobs, and for each of its jobs the number of the adder, the number of its arguments, and those.
 --            An item with -1 jobs only gives a starting position.
 -- Answers {waiting jobs, stamp, position, election, number of seeks, refused position, cause, number of events, digest, reason
--- of a stop, number of those events that were starting positions, since when no worker has taken the due jobs}, with "" for
--- what is absent.
+-- of a stop, number of those events that were starting positions, since when no worker has taken the due jobs, the first
+-- start until a job or a seek}, with "" for what is absent.
 local FORMAT = '1'
 -- Version 0.5 knows no stop. But it refuses to run under another election's name, and its seek restores the name.
 local STOPPED = ' (stopped until a seek)'
 local key, election, stamp = KEYS[1], ARGV[2], ARGV[3]
 local operation, now = ARGV[1]:match('^(%l+) ?(%d*)$')
 local stored = redis.call('HMGET', key, 'format', 'stamp', 'position', 'refused', 'added', 'seek', 'events', 'election', 'starts',
-    'checkpoints')
+    'checkpoints', 'createdAt')
 if stored[1] and stored[1] ~= FORMAT then
     return redis.error_reply('ERR interrex: ' .. key .. ' has a format of a later version: upgrade this instance')
 end
@@ -37,6 +38,14 @@ end
 local function place(position, seeks, events)
     redis.call('HSET', key, 'format', FORMAT, 'election', election, 'stamp', stamp, 'seek', seeks, 'position', position,
         'refused', '', 'added', 0, 'cause', '', 'events', events, 'digest', stamp .. '*', 'stop', '')
+end
+
+-- The first start is stored behind its stamp too, so that any change voids it unless it is kept, also one of version 0.9.
+local created_stamp, created_at = (stored[11] or ''):match('^(.*) (%d+)$')
+
+local function keep_created_at(time)
+    created_stamp, created_at = stamp, time
+    redis.call('HSET', key, 'createdAt', stamp .. ' ' .. time)
 end
 
 local function stop(reason)
@@ -112,11 +121,11 @@ local function write()
     end
     local position, refused, added = stored[3], stored[4], tonumber(stored[5])
     local events = tonumber(stored[7]) or 0
-    local checkpoints = {}
+    local checkpoints, has_jobs = {}, false
     at = 7
     while ARGV[at] do
         local item, words, count = ARGV[at], ARGV[at + 1], tonumber(ARGV[at + 2])
-        at = at + 3
+        at, has_jobs = at + 3, has_jobs or count > 0
         for job = 1, count do
             local last = at + 1 + tonumber(ARGV[at + 1])
             local cause = (item ~= refused or job > added) and add(ADDERS[tonumber(ARGV[at])], {unpack(ARGV, at + 2, last)})
@@ -138,6 +147,9 @@ local function write()
     end
     redis.call('HSET', key, 'position', position, 'refused', refused, 'cause', '', 'events', events, 'digest', stamp .. ARGV[5])
     add_checkpoints(table.concat(checkpoints), position)
+    if created_stamp == stored[2] and not has_jobs then
+        keep_created_at(created_at)
+    end
     if ARGV[6] ~= '' then
         stop(ARGV[6])
     end
@@ -252,6 +264,7 @@ elseif operation == 'checkpoints' then
     return from_primary(read_checkpoints(ARGV[2] == 'all' and PAGES or 2))
 elseif operation == 'create' and not stored[1] then
     place('', 0, 0)
+    keep_created_at(ARGV[4])
 elseif operation == 'stop' and stored[6] == ARGV[5] and stored[8] == election then
     redis.call('HSET', key, 'digest', stamp .. (read()[8] or ''))
     stop(ARGV[4])
@@ -268,4 +281,5 @@ for index, value in ipairs(fields or read()) do
 end
 answer[#answer + 1] = stored[9] or ''
 answer[#answer + 1] = is_checked and untaken_at or ''
+answer[#answer + 1] = answer[2] == created_stamp and created_at or ''
 return fields and answer or from_primary(answer)

@@ -150,12 +150,16 @@ BEGIN
         RETURN;
     END IF;
 
-    -- Only a reader numbers rows. No stop, because rows that were read may never have been delivered.
-    IF given IS NULL AND request->'wasReset' = 'false' AND state.last_number > number THEN
-        warning := concat_ws('. Also, ', warning, 'it starts from the beginning of ' || title || ', of which '
-            || state.last_number - number || ' rows have been read before, and so may get their jobs again. This happens with a '
-            || 'copy of the database, a new Redis or a new feed. To make such a feed wait for a seek, set requirePosition '
-            || '(require_position in Python)');
+    -- Only a reader numbers rows, and their batch says when. The request has the milliseconds since the first start of a feed that
+    -- must not repeat a history. The margin is for its delay, and for feeds that start together.
+    IF given IS NULL AND (SELECT o.feed_batch FROM {table} o WHERE o.feed_number = number + 1)
+        < (extract(epoch FROM now()) - 2) * 1000000 - (request->>'age')::bigint * 1000 THEN
+        PERFORM set_config('interrex.answer', json_build_object(
+            'stop', 'it was given no position, and rows of ' || title || ' were read before its first start, as happens with a copy '
+                || 'of the database, a new queue or a new name. If they were handled, give the feed_number of the last such row with '
+                || '--seek POSITION in place of --reset. Rows up to ' || state.last_number || ' have been read',
+            'position', NULL, 'advice', 'To start from the beginning, with jobs for all remaining rows', 'mayBeHidden', false)::text, true);
+        RETURN;
     END IF;
 
     -- ---- numbering ----

@@ -325,7 +325,8 @@ def test_the_commands_for_trying_the_feed(own_redis, tmp_path):
         site.client.config_set("stream-node-max-entries", 1)  # "~" trims only whole nodes
         for age in (8, 6):
             site.client.xadd("orders", {"age": age}, id=f"{int(time.time()) - age * 86400}000-0")
-        eventually(lambda: site.shell(count).stdout == "2\n")
+        reset = "interrex feeds --name billing orders --reset --if-needed"  # they are older than it
+        eventually(lambda: site.shell(f"{reset} >&2; {count}").stdout == "2\n")
         site.shell(add)
         eventually(lambda: site.shell(count).stdout == "3\n")
         assert [it for _, it in site.client.xrange("orders")] == [{"age": "6"}, {"order": "1"}]

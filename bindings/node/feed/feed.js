@@ -68,7 +68,7 @@ class Feed {
     this.#parent = parent;
     this.#electionName = `${parent.toJSON().name}.feed.${name}`;
     const library = libraryOf(queue);
-    const checksWorkers = settings.maxWaiting < Infinity;
+    const { checksWorkers } = settings;
     if (library === null) {
       const own = {
         maxWaiting: settings.maxWaiting,
@@ -97,6 +97,7 @@ class Feed {
     const isOnRedis = /^(redis|valkey)/i.test(url);
     this.#runner = new Runner({
       ...settings,
+      ...(isForTests && { requirePosition: settings.requirePosition ?? false }),
       title,
       source,
       election,

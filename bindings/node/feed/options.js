@@ -37,8 +37,8 @@ function readOptions(options) {
   const takeover = asText(options.takeover);
   if (takeover !== undefined && takeover !== 'fast')
     throw refusal('takeover', takeover, "'fast', or left out", 'string');
-  const requirePosition = asBoolean(options.requirePosition) ?? false;
-  if (typeof requirePosition !== 'boolean')
+  const requirePosition = asBoolean(options.requirePosition) ?? undefined;
+  if (requirePosition !== undefined && typeof requirePosition !== 'boolean')
     throw refusal('requirePosition', requirePosition, 'true or false', '');
   /** @param {keyof FeedOptions} option @param {number} otherwise */
   const count = (option, otherwise) => {
@@ -63,7 +63,8 @@ function readOptions(options) {
     patience: 5000,
   };
   const maxWaiting = count('maxWaiting', Infinity);
-  return { name, candidate, takeover, requirePosition, maxWaiting, policy };
+  const checksWorkers = count('maxWaiting', 1) < Infinity; // unless it is given as Infinity
+  return { name, candidate, takeover, requirePosition, maxWaiting, checksWorkers, policy };
 }
 
 /** Where the feed's election differs from its parent. @param {ReturnType<typeof readOptions>} options @param {{ profile?: unknown }} parent */

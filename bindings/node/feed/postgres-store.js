@@ -92,8 +92,8 @@ class PostgresStore {
   }
 
   /** @type {Store['create']} */
-  create(token) {
-    return this.#send({ operation: 'create' }, token);
+  create(token, now) {
+    return this.#send({ operation: 'create', now }, token);
   }
 
   /** @type {Store['seek']} */

@@ -129,9 +129,9 @@ class RedisStore {
     return this.#send(['read'], token);
   }
 
-  /** @param {Token} token */
-  create(token) {
-    return this.#send(['create', this.#election, randomUUID()], token);
+  /** @type {Store['create']} */
+  create(token, now) {
+    return this.#send(['create', this.#election, randomUUID(), now], token);
   }
 
   /** @type {Store['seek']} */
@@ -189,7 +189,7 @@ class RedisStore {
   async #send(...call) {
     const [waiting, stamp, position, election, seek, refused, cause, events, ...rest] =
       await this.#evaluate(...call);
-    const [digest, stop, starts, untakenAt] = rest;
+    const [digest, stop, starts, untakenAt, createdAt] = rest;
     const counts = { waiting: Number(waiting), seek: Number(seek), events: Number(events) };
     return {
       stamp,
@@ -202,6 +202,7 @@ class RedisStore {
       ...counts,
       starts: Number(starts),
       untakenAt: Number(untakenAt) || null,
+      createdAt: Number(createdAt) || null,
     };
   }
 

@@ -46,7 +46,7 @@ class Runner {
 
   /** @param {Plan} plan */
   constructor(plan) {
-    const { election, maxWaiting, policy, report, store } = (this.#plan = plan);
+    const { election, maxWaiting, policy, report, requirePosition, store } = (this.#plan = plan);
     this.#work = Reflect.get(election, WORK);
     const supervisor = this.#work.supervisor(
       { ...policy, isScoped: true },
@@ -64,7 +64,16 @@ class Runner {
     const reach = new Reach(report, (error) => this.#giveUp(error));
     const warnOnce = this.#warnOnce.bind(this);
     const derived = new Derived();
-    this.#parts = { store, reach, report, activity, derived, maxWaiting, warnOnce };
+    this.#parts = {
+      store,
+      reach,
+      report,
+      activity,
+      derived,
+      maxWaiting,
+      requirePosition,
+      warnOnce,
+    };
     this.#supervisor = supervisor;
     this.#start = new Start(plan, reach);
     election.on('elected', (leadership) => void supervisor.supervise(leadership));

@@ -2,6 +2,7 @@
 // Decides whether an owner may read on from the stored position, or has to wait for a seek.
 
 const { shown } = require('../common/values.js');
+const { RESET_ADVICE, SEEK_ADVICE } = require('./history.js');
 const { decode, describe, fromJson } = require('./position.js');
 
 /** @import { Leadership } from '../index.js' */
@@ -53,8 +54,9 @@ class Start {
       if (report.state.position !== known) return 0; // it may have been stored since the read
       if (trouble) return { trouble };
       if (wait > 0) return wait;
-      report.note({ createdAt: Date.now() });
-      stored = await this.#reach.answer(store.create(leadership.token), leadership);
+      const createdAt = Date.now();
+      report.note({ createdAt });
+      stored = await this.#reach.answer(store.create(leadership.token, createdAt), leadership);
     }
     if (stored.election !== this.#electionName) return { trouble: this.#foreign(stored) };
     const { stop } = report.state;
@@ -106,10 +108,8 @@ class Start {
   #required() {
     if (!this.#plan.requirePosition) return null;
     return {
-      cause:
-        'it requires a position, and has none. If events were handled before, give the position of the last one with ' +
-        '--seek POSITION in place of --reset',
-      advice: 'To start from the beginning, with jobs for all past events',
+      cause: `it requires a position, and has none. ${SEEK_ADVICE}`,
+      advice: RESET_ADVICE,
       remedy: this.#plan.remedies.seek(undefined),
     };
   }

@@ -17,8 +17,10 @@ export interface Stored {
   events: number;
   /** How many of those only gave a starting position. */
   starts: number;
-  /** Since when no worker has taken the jobs that are due. Only the owner of a feed with `maxWaiting` is told. */
+  /** Since when no worker has taken the jobs that are due. Only the owner is told, unless `maxWaiting` is `Infinity`. */
   untakenAt: number | null;
+  /** The feed's first start, by its owner's clock. The first job or seek removes it. */
+  createdAt?: number | null;
   /** Of the jobs of the event at the position: "*" after a seek, and empty if it is unknown. */
   digest: string;
   /** A `Stop` as JSON, or empty. */
@@ -67,7 +69,7 @@ export interface Store {
   readonly batchMax?: number;
   prepare(position: string, jobs: readonly FeedJob[], token: Token): Promise<Entry>;
   read(token?: Token): Promise<Stored>;
-  create(token: Token): Promise<Stored>;
+  create(token: Token, now: number): Promise<Stored>;
   /** Does nothing if the number of seeks is no longer `expected`, or the position no longer `from`. */
   seek(position: string, expected: number, known: Mark | null, from?: string): Promise<Stored>;
   /** As `seek` does, it depends on `expected`. */

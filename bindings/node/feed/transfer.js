@@ -10,6 +10,7 @@ const { WRITE } = require('../supervision/current.js');
 const { failure } = require('../supervision/interruption.js');
 const { onAbort } = require('../common/signals.js');
 const { Checkpoints, checkpointsOf } = require('./checkpoints.js');
+const { History, histories } = require('./history.js');
 const { checkItem, timeOf } = require('./item.js');
 const { ANY, Order } = require('./order.js');
 const { decode, describe, encode, toJson } = require('./position.js');
@@ -30,6 +31,7 @@ const { FeedStop } = require('./stop.js');
  * @property {Activity} activity
  * @property {Derived} derived
  * @property {number} maxWaiting
+ * @property {boolean | undefined} requirePosition
  * @property {(kind: string, text: string) => void} warnOnce - the text follows "the source of the feed"
  */
 
@@ -54,6 +56,7 @@ class Transfer {
   #parts;
   #order;
   #checkpoints;
+  #history;
   #stored;
   #leadership;
   #controller = new AbortController();
@@ -78,6 +81,8 @@ class Transfer {
       parts.derived.at(stored.stamp),
     );
     checkpointsOf.set(leadership, this.#checkpoints);
+    this.#history = new History(stored, parts.requirePosition);
+    histories.set(leadership, this.#history);
   }
 
   /** Reads the stored position now, instead of at the next poll. */
@@ -179,6 +184,7 @@ class Transfer {
   /** @param {FeedItem} item @param {Entry} entry */
   #append(item, entry) {
     const { activity, warnOnce } = this.#parts;
+    this.#history.check(item);
     entry.isStart = entry.jobs.length === 0 && item.at == null && this.#order.isAtStart;
     entry.checkpoints = this.#checkpoints.take(item.position);
     const verdict = this.#order.admit(item);

@@ -39,15 +39,18 @@ export interface FeedOptions {
   name: string;
   /**
    * Stop reading while this many jobs wait in the queue, including prioritized ones and those of a paused queue. Delayed
-   * and active jobs do not count. An item is never split, so it can exceed the limit. With a limit, it is also the problem
-   * `feed-full` if no worker takes the due jobs for five minutes. We recommend 10,000. Default: no limit.
+   * and active jobs do not count. An item is never split, so it can exceed the limit. We recommend 10,000. Default: no
+   * limit. `Infinity` also turns off the problem `feed-full` for due jobs that no worker takes for five minutes.
    */
   maxWaiting?: number | string | undefined;
   /** Whether this instance competes for the feed. Default: as the election's `candidate`. */
   candidate?: boolean | string | undefined;
   /** Take the feed over as soon as its owner's connection ends. Its lease is then 1.5 s by default. */
   takeover?: 'fast' | undefined;
-  /** Without a stored position, wait for a seek instead of starting from the beginning. */
+  /**
+   * Without a stored position, `true` waits for a seek, and `false` starts from the beginning. By default the feed waits only if
+   * its first event with jobs is over ten minutes older than its first start, or its outbox's rows were read before that.
+   */
   requirePosition?: boolean | string | undefined;
   /** The delay before the first restart. It doubles each time. Default 250. */
   restartDelay?: number | string | undefined;

@@ -3,6 +3,7 @@
 
 const { setTimeout: pause } = require('node:timers/promises');
 const { argumentError, checkOptions, refusal } = require('../common/arguments.js');
+const { histories } = require('../feed/history.js');
 const { FeedStop, reports } = require('../feed/stop.js');
 const { electionOf } = require('../election/leadership.js');
 const { IDLE_MS, checkContext, checkToJobs, jobsOf } = require('./common.js');
@@ -34,7 +35,7 @@ function feedOf({ leadership, after }) {
   return {
     feed: election?.toJSON().name ?? '',
     stored: [after?.toString(), election?.value?.position],
-    wasReset: Boolean(reports.get(leadership)?.memory.mark?.seeks),
+    age: histories.get(leadership)?.age,
   };
 }
 

@@ -23,8 +23,8 @@ from interrex._feed.mock_store import MockStore
 from interrex._feed.options import (
     Plan,
     election_options,
-    read_count,
     read_flag,
+    read_max_waiting,
     read_name,
     read_policy,
 )
@@ -74,7 +74,7 @@ def feed_queue(
     source: Source,
     *,
     name: str,
-    max_waiting: int | str | None = None,
+    max_waiting: float | str | None = None,
     candidate: bool | str | None = None,
     restart_delay: float | str | None = None,
     max_restart_delay: float | str | None = None,
@@ -82,7 +82,7 @@ def feed_queue(
     reset_after: float | str = 60.0,
     progress_timeout: float | str | None = None,
     takeover: Literal["fast"] | None = None,
-    require_position: bool | str | None = False,
+    require_position: bool | str | None = None,
 ) -> Feed:
     """Run a source on one instance, and add the jobs of its items exactly once, in order.
 
@@ -100,9 +100,9 @@ def feed_queue(
         cancelled at a handover or a seek, and called again whenever it raises or returns.
     name : str
         The position is stored under this name.
-    max_waiting : int, optional
-        Stop reading while this many jobs wait in the queue. With a limit, it is also the problem
-        ``feed-full`` if no worker takes the due jobs for five minutes. We recommend 10,000.
+    max_waiting : int or math.inf, optional
+        Stop reading while this many jobs wait in the queue. We recommend 10,000. ``math.inf`` turns
+        off the problem ``feed-full`` for due jobs that no worker takes for five minutes.
     candidate : bool, optional
         Whether this instance competes for the feed; by default as in the election.
     restart_delay : float, default 0.25
@@ -118,8 +118,10 @@ def feed_queue(
     takeover : "fast", optional
         Take the feed over as soon as its owner's connection ends. Its lease is then 1.5 s by
         default.
-    require_position : bool, default False
-        Without a stored position, wait for a seek instead of starting from the beginning.
+    require_position : bool, optional
+        Without a stored position, True waits for a seek, and False starts from the beginning. By
+        default the feed waits only if its first event with jobs is over ten minutes older than its
+        first start, or its outbox's rows were read before that.
 
     Raises
     ------
@@ -136,18 +138,20 @@ def feed_queue(
         restart_delay, max_restart_delay, resign_after, reset_after, progress_timeout
     )
     policy = replace(policy, drain_limit=election._life.drain_limit)
+    limit = read_max_waiting(max_waiting)
+    requires_position = read_flag("require_position", require_position)
     plan = Plan(
         read_name(name),
         source,
         policy,
-        read_count("max_waiting", max_waiting) or math.inf,
-        read_flag("require_position", require_position),
+        limit or math.inf,
+        bool(requires_position) if election._dependents.is_for_tests else requires_position,
     )
     own = election_options(candidate, takeover, election._dependents.options)
     election._life.handle.check_saving()  # a feed publishes what it must remember
     own_name = f"{election.name}.feed.{name}"
     store: Store
-    has_limit = plan.max_waiting < math.inf
+    checks = limit != math.inf
     is_queue = issubclass(type(queue), Queue)  # a mock with a spec passes isinstance()
     if is_queue and is_postgres(queue):
         store = PostgresStore(
@@ -155,11 +159,11 @@ def feed_queue(
             name,
             own_name,
             max_waiting=plan.max_waiting,
-            checks_workers=has_limit,
+            checks_workers=checks,
             may_create=election._may_create,
         )
     elif is_queue:
-        store = RedisStore(queue, commands_of(queue), name, own_name, checks_workers=has_limit)
+        store = RedisStore(queue, commands_of(queue), name, own_name, checks_workers=checks)
     elif election._dependents.is_for_tests:
         store = MockStore(queue, own_name)
     else:

@@ -16,7 +16,12 @@ async function main() {
   const queue = new (load('bullmq').Queue)('mail', { connection: redis });
   const toJobs = ({ fields }) => [{ name: fields.name, data: {} }];
   const source = load('interrex/sources').redisStream(redis, { key: 'events' }, toJobs);
-  const feed = load('interrex/bullmq').feedQueue(queue, election, { name: 'stream' }, source);
+  const feed = load('interrex/bullmq').feedQueue(
+    queue,
+    election,
+    { name: 'stream', requirePosition: false },
+    source,
+  );
   election.on('warning', () => {});
   await election.start();
   const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();

@@ -23,7 +23,13 @@ def to_jobs(entry):
 async def main():
     election, redis = Election("shop", url=url, links="off"), Redis.from_url(url)
     queue = Queue("mail", {"connection": url})
-    feed = feed_queue(queue, election, redis_stream(redis, to_jobs, key="events"), name="stream")
+    feed = feed_queue(
+        queue,
+        election,
+        redis_stream(redis, to_jobs, key="events"),
+        name="stream",
+        require_position=False,
+    )
     async with redis, election:
         while await asyncio.to_thread(sys.stdin.readline):
             status = feed.status()

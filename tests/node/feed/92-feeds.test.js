@@ -99,7 +99,7 @@ for (const copy of COPIES)
       const { feed } = await instance(log.source, { queue: queueAt(proxy.port) });
       t.after(closers[0]);
       await until(() => feed.status().position === 1, 'the first is written');
-      proxy.dropRepliesFrom('\r\nwrite\r\n');
+      proxy.dropRepliesFrom('\r\nwrite ');
       log.append();
       const direct = queueAt();
       await (await until(() => direct.getJob('2'), 'the second arrives')).remove();
@@ -118,7 +118,7 @@ for (const copy of COPIES)
       t.after(closers[0]);
       await reached(feed, 1);
       try {
-        proxy.dropRepliesFrom('\r\nwrite\r\n');
+        proxy.dropRepliesFrom('\r\nwrite ');
         log.append();
         await until(async () => (await jobCount()) === 2, 'the second arrives');
         queue.add('own', { n: 'own' }).catch(() => {});

@@ -81,7 +81,7 @@ it(`two feeds add each of ${EVENTS} events once and in order through ${ROUNDS} f
   }
   /** At the next write of jobs, so that it is that reply which is lost. */
   async function loseReply({ proxy }) {
-    proxy.dropRepliesFrom('\r\nwrite\r\n');
+    proxy.dropRepliesFrom('\r\nwrite ');
     await sleep(400);
     proxy.restore();
   }

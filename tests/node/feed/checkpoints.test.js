@@ -35,7 +35,8 @@ async function setUp(t) {
     jobs: async () => (await queue.getWaiting()).map(({ name }) => name),
     source,
     toJobs,
-    start: (from = source) => feedQueue(queue, election, { name: 'orders' }, from),
+    start: (from = source) =>
+      feedQueue(queue, election, { name: 'orders', requirePosition: false }, from),
     url: server.url,
     reached: (feed, n) =>
       until(() => feed.status().position?.startsWith(`${BASE + n}-0/`), `entry ${n}`),

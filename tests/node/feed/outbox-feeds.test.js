@@ -101,26 +101,41 @@ describe('a feed of the outbox', { concurrency: true }, () => {
     await until(() => warnings.some((it) => it.includes('has lost its triggers')), 'it warns');
   });
 
-  it('warns when it starts over on rows that were read, unless it was reset', async (t) => {
+  it('waits before rows that were read before its first start, until it is reset', async (t) => {
     const [production, staging] = [await application(t), await application(t)];
-    const { add, source } = await createOutbox(production.pool);
-    const warnings = [];
-    const start = ({ election, queue }) => {
-      election.on('warning', ({ message }) => warnings.push(message));
-      return feedQueue(queue, election, { name: 'outbox' }, source);
-    };
+    const { add, sql, source } = await createOutbox(production.pool);
+    const start = ({ election, queue }, options) =>
+      feedQueue(queue, election, { name: 'outbox', ...options }, source);
     await add(1, 600);
-    const feed = start(production);
+    const first = start(production);
     await reaches(production.queue, 600);
+    await first.stop();
+    await sql('UPDATE @ SET feed_batch = feed_batch - 6e7, feed_previous = feed_previous - 6e7');
+    await sql('UPDATE @_feed_state SET last_batch = last_batch - 6e7');
+    const feed = start(staging);
+    await until(() => feed.status().isStopped, 'it waits');
+    const { cause, remedy } = feed.status().lastError;
+    assert.match(cause, /read before its first start.*--seek.*Rows up to 600 /);
+    assert.match(remedy, /--reset$/);
+    assert.equal(await staging.queue.count(), 0);
     await feed.seek(undefined);
-    await reaches(production.queue, 1200);
-    assert.deepEqual(warnings, []);
-    await feed.stop();
-    await add(601, 610);
-    start(staging);
-    await reaches(staging.queue, 610);
-    assert.equal(warnings.length, 1);
-    assert.match(warnings[0], /of which 600 rows have been read before.*set requirePosition/);
+    await reaches(staging.queue, 600);
+    start(staging, { name: 'all', requirePosition: false });
+    await reaches(staging.queue, 1200);
+  });
+
+  it('does not take the rows that it has read itself for a history', async (t) => {
+    const { election, queue, pool } = await application(t);
+    const { table, add } = await createOutbox(pool);
+    await add(1, 3);
+    let failsUntil;
+    const source = postgresOutbox(pool, { table }, ({ type, payload }) => {
+      if (Date.now() < (failsUntil ??= Date.now() + 3000)) throw new Error('not yet');
+      return [{ name: type, data: payload }];
+    });
+    election.on('warning', () => {});
+    feedQueue(queue, election, { name: 'outbox', maxRestartDelay: 250 }, source);
+    await reaches(queue, 3);
   });
 
   it("replaces each of the pool's connections that has become read-only, without a failure", async (t) => {
@@ -152,19 +167,14 @@ describe('a feed of the outbox', { concurrency: true }, () => {
     const command = example('sh').trim().replace('node', `"${process.execPath}"`);
     await pool.query(execSync(command, { cwd: ROOT, encoding: 'utf8' }));
     await pool.query(`CREATE TABLE orders (id int, state text); ${example('sql')}`);
-    const warnings = [];
-    election.on('warning', ({ message }) => warnings.push(message));
     const variables = { election, queue, pool, feedQueue, postgresOutbox };
     compileFunction(example('js'), Object.keys(variables))(...Object.values(variables));
-    await until(() => warnings.some((it) => it.includes('requires a position')), 'it waits');
-    assert.equal(await queue.count(), 0);
     const seek = example('sh', 2).replace('shop', election.toJSON().name);
     const env = { ...process.env, REDIS_URL: redis.url };
-    await promisify(exec)(`${ROOT}/build/${seek}`, { env });
     await reaches(queue, 1);
     const [{ name, data }] = await queue.getWaiting();
     assert.deepEqual([name, data], ['order-paid', { order: 7 }]);
-    await promisify(exec)(`${ROOT}/build/${seek}`, { env }); // as by the next deploy
+    await promisify(exec)(`${ROOT}/build/${seek}`, { env }); // it is not needed, and so changes nothing
     await pool.query(example('sql').replace('order-paid', 'order-sent'));
     await until(async () => (await queue.getWaiting()).at(-1).name === 'order-sent', 'a new row');
     assert.equal(await queue.count(), 2);

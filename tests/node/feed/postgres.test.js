@@ -42,7 +42,7 @@ async function storeOf(t, settings) {
   const queue = queueOf(t);
   const own = { maxWaiting: 100, checksWorkers: true, mayCreate: true, ...settings };
   const store = new PostgresStore(queue, 'orders', 'shop.feed.orders', own);
-  let { stamp } = await store.create(TOKEN);
+  let { stamp } = await store.create(TOKEN, 1234);
   const write = async (numbers, checkpoints, expected = stamp) => {
     const prepared = numbers.map((n) => store.prepare(`${n}`, [jobOf(n)], TOKEN));
     const entries = (await Promise.all(prepared)).map((it) => ({ ...it, checkpoints }));
@@ -175,4 +175,28 @@ it('a feed whose queue was opened while the database was down starts when it is 
   await server.restart();
   await until(() => feed.status().position === 3, 'it has started');
   await feed.stop();
+});
+
+it('a new feed waits before an old event until it is reset', async (t) => {
+  const [leader, queue] = [await leaderOf(t), queueOf(t)];
+  const feed = feedQueue(queue, leader, { name: 'orders' }, function* ({ after = 0 }) {
+    for (let n = after + 1; n <= 2; n++)
+      yield { position: n, jobs: n === 1 ? [] : [jobOf(n)], at: Date.now() - 660_000 };
+  });
+  await until(() => feed.status().isStopped, 'it waits');
+  assert.match(feed.status().lastError.cause, /position 2, is over ten minutes older/);
+  assert.deepEqual(await numbersIn(queue), []);
+  await feed.seek(undefined);
+  await until(() => feed.status().position === 2, 'it has started');
+  assert.deepEqual(await numbersIn(queue), [2]);
+  await feed.stop();
+});
+
+it('the first start is kept until the first job', async (t) => {
+  const { store, write, first } = await storeOf(t);
+  const batch = { entries: [await store.prepare('1', [], TOKEN)], digest: 'd', stop: '' };
+  const { createdAt } = await store.write(batch, 'second', first, TOKEN);
+  assert.equal(createdAt, 1234);
+  await write([2], '', 'second');
+  assert.equal((await store.read()).createdAt, undefined);
 });

@@ -8,6 +8,7 @@ import contextlib
 import inspect
 import itertools
 import json
+import math
 import os
 import re
 import time
@@ -35,6 +36,8 @@ def snake(name):
 def keywords(options):
     """The cases spell options as Node.js does."""
     found = {snake(key): None if value == "Infinity" else value for key, value in options.items()}
+    if options.get("maxWaiting") == "Infinity":
+        found["max_waiting"] = math.inf
     return {key: value / 1000 if key in TIMES else value for key, value in found.items()}
 
 

@@ -1,6 +1,7 @@
 """A feed into BullMQ's PostgreSQL backend. Node's postgres.test.js has more on the shared SQL."""
 
 import asyncio
+import time
 
 import pytest
 from bullmq import Queue
@@ -57,6 +58,20 @@ async def test_behind_pgbouncer_each_event_gets_one_job_in_order(server, electio
     assert [await feed.position() for _ in range(12)] == [4500] * 12  # psycopg prepares at 5
     await feed.seek(4498)
     await until(lambda: numbers_in(server, name)[4499:] == [4500, 4499, 4500])
+    await feed.stop()
+
+
+async def test_a_new_feed_waits_before_an_old_event(server, election, queue, name):
+    async def source(after):
+        async for item in counting(2)(after):
+            yield {**item, "at": time.time() - 660}
+
+    feed = feed_queue(queue, election, source, name="orders")
+    await until(lambda: feed.status().is_stopped)
+    assert "over ten minutes older" in feed.status().last_error
+    assert numbers_in(server, name) == []
+    await feed.seek(1)
+    await until(lambda: numbers_in(server, name) == [2])
     await feed.stop()
 
 

@@ -68,7 +68,7 @@ async def test_a_batch_is_sent_before_the_next_is_read(queue, election, monkeypa
     log, read_at_writes, send = Log(600), [], asyncio.StreamWriter.writelines
 
     def note_write(writer, parts):
-        if b"\r\nwrite\r\n" in b"".join(parts):
+        if b"\r\nwrite " in b"".join(parts):
             read_at_writes.append(log.read)
         send(writer, parts)
 
@@ -220,12 +220,30 @@ async def test_a_write_that_is_resent_after_a_lost_reply_adds_nothing(
         behind, log = Queue(queue.name, {"connection": url}), Log(3)
         feed = feed_queue(behind, election, log.source, **QUICK)
         await until(lambda: feed.status().position, 3)
-        assert b"\r\nwrite\r\n" in sent[lost[0] :]
+        assert b"\r\nwrite " in sent[lost[0] :]
         log.length = 4
         await until(feed.position, 4)
         await feed.stop()
         await behind.close()
     assert (await added(queue), log.starts) == ([None, None, None, 4], [None])
+
+
+async def test_it_returns_to_the_queues_client_after_a_pause(own_redis, election, name):
+    queue = Queue(name, {"connection": own_redis.url})
+    feed = feed_queue(queue, election, Log().source, name="orders", candidate=False)
+
+    async def connections():
+        return (await queue.client.info("stats"))["total_connections_received"]
+
+    await feed.position()
+    await queue.client.client_pause(4000)
+    await feed.position()
+    before = await connections()
+    for _ in range(20):
+        await feed.position()
+    assert await connections() - before <= 2
+    await feed.stop()
+    await queue.close()
 
 
 @pytest.mark.parametrize("has_variable", [False, True])

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import os
+import re
 import signal
 from unittest.mock import Mock
 
@@ -10,7 +11,7 @@ import psycopg
 import pytest
 from bullmq import Queue
 from conftest import ROOT, PostgresServer
-from feeds import until, up_to
+from feeds import failure_of, until, up_to
 from psycopg.adapt import Loader
 from psycopg.rows import dict_row
 from psycopg_pool import AsyncConnectionPool, ConnectionPool
@@ -173,20 +174,25 @@ async def test_it_warns_once_of_a_lost_index_and_waits_for_a_restore(server, poo
         await take(source, None, 1)
 
 
-async def test_it_warns_when_it_starts_over_on_read_rows_unless_it_was_reset(
-    server, pool, shared_redis, name, caplog
+async def test_it_waits_before_rows_that_were_read_before_its_first_start(
+    server, pool, shared_redis, name
 ):
     source = postgres_outbox(pool, table="outbox")
     add(server, 1, 3)
     await take(source, None, 3)
+    server.say(
+        "UPDATE outbox SET feed_batch = feed_batch - 6e7, feed_previous = feed_previous - 6e7"
+    )
+    server.say("UPDATE outbox_feed_state SET last_batch = last_batch - 6e7")
     queue = Queue(name, {"connection": shared_redis.url})
     async with aio.Election(name, url=shared_redis.url, links="off", timeout=30) as election:
-        for own, count in (("reset", 3), ("new", 6)):
-            feed = feed_queue(queue, election, source, name=own, require_position=own == "reset")
-            if own == "reset":
-                await feed.seek(None)
-            await until(lambda: queue.getJobCountByTypes("waiting"), count)
-            assert caplog.text.count("of which 3 rows have been read before") == (own == "new")
+        feed = feed_queue(queue, election, source, name="new")
+        assert re.search("read before its first start.*--seek.*--reset$", await failure_of(feed))
+        assert await queue.getJobCountByTypes("waiting") == 0
+        await feed.seek(None)
+        await until(lambda: queue.getJobCountByTypes("waiting"), 3)
+        feed_queue(queue, election, source, name="all", require_position=False)
+        await until(lambda: queue.getJobCountByTypes("waiting"), 6)
     await queue.close()
 
 
@@ -231,9 +237,7 @@ async def test_the_manuals_feed_adds_jobs_and_deletes_rows_after_a_week(
     async with aio.Election(name, url=shared_redis.url, links="off", timeout=30) as election:
         functions = {"feed_queue": feed_queue, "postgres_outbox": postgres_outbox}
         names = {"pool": pool, "queue": queue, "election": election, **functions}
-        exec(example.replace("feed_queue(", "feed = feed_queue("), names)
-        await until(lambda: names["feed"].status().is_stopped)
-        await names["feed"].seek(None)
+        exec(example, names)
         await until(lambda: queue.getJobCountByTypes("waiting"), 3)
         assert server.say("SELECT name FROM outbox_feeds") == f"{name}.feed.outbox"
         assert server.say("SELECT count(*) FROM outbox") == "3"

@@ -205,7 +205,13 @@ async def test_a_stopped_feed_reads_no_checkpoints_for_its_retries(own_redis, cl
     source = redis_stream(client, to_jobs, key="s")
     add(own_redis, 1, 5, BASE)
     async with aio.Election("shop", url=own_redis.url, links="off", timeout=30) as election:
-        feed = feed_queue(queue, election, lambda it: calls.append(it) or source(it), name="s")
+        feed = feed_queue(
+            queue,
+            election,
+            lambda it: calls.append(it) or source(it),
+            name="s",
+            require_position=False,
+        )
         await until(feed.position, POSITION)
         async with client.pipeline() as both:
             both.xadd("s", {"n": 6}, id=f"{BASE + 6}-0").xadd("s", {"n": 7}, id=f"{BASE + 7}-0")

@@ -27,7 +27,7 @@ async def redis(shared_redis):
 
 @pytest.fixture
 def start(queue, election):  # noqa: F811
-    return lambda source: feed_queue(queue, election, source, **QUICK)
+    return lambda source: feed_queue(queue, election, source, require_position=False, **QUICK)
 
 
 @pytest.fixture

@@ -52,7 +52,7 @@ class Site {
       return own;
     };
     const source = redisStream(redis, { key: this.#name }, toJobs);
-    const options = { name: this.#name, maxWaiting: 10 };
+    const options = { name: this.#name, maxWaiting: 10, requirePosition: false };
     this.#feed = feedQueue(this.#queue, election, options, (it) => this.#watch(source(it)));
   }
 

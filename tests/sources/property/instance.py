@@ -57,7 +57,14 @@ class Site:
         self.feed = self.yielded = None
 
     def start(self):
-        self.feed = feed_queue(self.queue, self.election, self.read, name=self.name, max_waiting=10)
+        self.feed = feed_queue(
+            self.queue,
+            self.election,
+            self.read,
+            name=self.name,
+            max_waiting=10,
+            require_position=False,
+        )
 
     async def read(self, after):
         call = self.seen["calls"] = self.seen["calls"] + 1

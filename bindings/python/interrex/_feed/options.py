@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import math
 from dataclasses import dataclass
 from typing import Any
 
@@ -22,7 +23,7 @@ class Plan:
     source: Source
     policy: Policy
     max_waiting: float
-    requires_position: bool
+    requires_position: bool | None
 
     @property
     def title(self) -> str:
@@ -48,10 +49,10 @@ def election_options(candidate: object, takeover: object, parent: dict[str, Any]
     return own
 
 
-def read_flag(option: str, given: object) -> bool:
+def read_flag(option: str, given: object) -> bool | None:
     flag = _converted("flag", given)
     if flag is None or isinstance(flag, bool):
-        return bool(flag)
+        return flag
     raise refusal(option, given, "it must be True or False")
 
 
@@ -62,12 +63,20 @@ def read_name(name: object) -> str:
     return name
 
 
-def read_count(option: str, given: Count) -> int | None:
+def read_count(option: str, given: Count | float) -> int | None:
     with contextlib.suppress(ValueError):
         count = int(_unquoted(given)) if isinstance(given, str) else given
         if count is None or (is_whole(count) and count >= 1):
-            return count
+            return None if count is None else int(count)
     raise refusal(option, given, "it must be a whole number above 0, or None for no limit")
+
+
+def read_max_waiting(given: float | str | None) -> float | None:
+    """Unlike None, infinity also says that the workers are not checked."""
+    with contextlib.suppress(ValueError):
+        if (float(_unquoted(given)) if isinstance(given, str) else given) == math.inf:
+            return math.inf
+    return read_count("max_waiting", given)
 
 
 def _read_seconds(option: str, given: Seconds) -> float:

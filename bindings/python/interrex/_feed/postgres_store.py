@@ -19,6 +19,7 @@ from interrex import fence
 from interrex._errors import ConfigError
 from interrex._feed.item import Jobs
 from interrex._feed.postgres_connection import PostgresConnection
+from interrex._feed.state import now_ms
 from interrex._feed.store import Batch, Entry, Extent, Mark, Stored
 from interrex._queue.gate import _refusing
 from interrex._queue.postgres_database import Database, Needs, filled
@@ -29,7 +30,7 @@ _INDEPENDENT, _DEPENDENT = "add_jobs_bulk", "add_flow"
 # In the order of the fields of Stored, after the first.
 _FIELDS = (
     *("stamp", "position", "election", "seek", "refused", "cause", "events", "digest", "stop"),
-    *("starts", "untakenAt"),
+    *("starts", "untakenAt", "createdAt"),
 )
 
 
@@ -92,7 +93,7 @@ class PostgresStore:
         return await self._send({"operation": "read"}, token)
 
     async def create(self, token: Token) -> Stored:
-        return await self._send({"operation": "create"}, token)
+        return await self._send({"operation": "create", "now": now_ms()}, token)
 
     async def seek(
         self, position: str, expected: int, known: Mark | None, origin: str | None = None

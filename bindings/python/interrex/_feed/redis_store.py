@@ -91,7 +91,7 @@ class RedisStore:
         return await self._send(["read"], token, {})
 
     async def create(self, token: Token) -> Stored:
-        return await self._send(["create", self._election, str(uuid.uuid4())], token, {})
+        return await self._send(["create", self._election, str(uuid.uuid4()), now_ms()], token, {})
 
     async def seek(
         self, position: str, expected: int, known: Mark | None, origin: str | None = None

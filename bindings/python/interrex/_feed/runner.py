@@ -115,9 +115,16 @@ class Runner:
         activity = Activity(self.report, plan.policy.progress_timeout, self._forget_failures)
         reach = Reach(self.report, self._give_up)
         self._parts = Parts(
-            store, reach, self.report, activity, Derived(), plan.max_waiting, self._warn_once
+            store,
+            reach,
+            self.report,
+            activity,
+            Derived(),
+            plan.max_waiting,
+            plan.requires_position,
+            self._warn_once,
         )
-        self._start = Start(self._parts, election, remedies, plan.requires_position)
+        self._start = Start(self._parts, election, remedies)
         election._life.unlogged = frozenset(("connected", "warning", "error"))
         election._life.observers.append(self._forward_trouble)
 

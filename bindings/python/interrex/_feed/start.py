@@ -8,6 +8,7 @@ import re
 from typing import Any
 
 from interrex._errors import InterrexError
+from interrex._feed.history import RESET_ADVICE, SEEK_ADVICE
 from interrex._feed.position import decode, describe, from_json
 from interrex._feed.remedies import Remedies, url_of
 from interrex._feed.state import Trouble, now_ms, position_in
@@ -33,13 +34,11 @@ def _can_recheck(stored: Stored) -> bool:
 
 
 class Start:
-    def __init__(
-        self, parts: Parts, election: Election, remedies: Remedies, requires_position: bool
-    ) -> None:
+    def __init__(self, parts: Parts, election: Election, remedies: Remedies) -> None:
         self._store, self._reach, self._report = parts.store, parts.reach, parts.report
         self._election = election
         self._remedies = remedies
-        self._requires_position = requires_position
+        self._requires_position = parts.requires_position
         self._has_seen_outage = False
         self._term = 0
         self._joined_at = 0.0  # when every running instance has had time to join in that term
@@ -107,9 +106,8 @@ class Start:
         if not self._requires_position:
             return None
         return Trouble(
-            "it requires a position, and has none. If events were handled before, give the "
-            "position of the last one with --seek POSITION in place of --reset",
-            advice="To start from the beginning, with jobs for all past events",
+            f"it requires a position, and has none. {SEEK_ADVICE}",
+            advice=RESET_ADVICE,
             remedy=self._remedies.seek(""),
         )
 

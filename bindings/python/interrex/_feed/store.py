@@ -26,6 +26,7 @@ class Stored(NamedTuple):
     stop: str = ""  # why it waits for a seek: JSON with a cause, and a position or resumeAt
     starts: str = ""  # how many of the counted items only gave a starting position
     untaken_at: str = ""  # since when no worker has taken the jobs that are due, in Unix ms
+    created_at: str = ""  # the first start in Unix ms, until a job or a seek
 
     @property
     def events(self) -> int:

@@ -18,6 +18,7 @@ from typing import Any, Literal, NamedTuple, TypeVar
 from interrex._errors import InterrexError
 from interrex._feed.activity import Activity
 from interrex._feed.checkpoints import CHECKPOINTS, Checkpoints, Derived
+from interrex._feed.history import HISTORY, History
 from interrex._feed.item import Source, check_jobs, time_of
 from interrex._feed.order import ANY, Order
 from interrex._feed.position import Position, decode, describe, encode, to_json
@@ -51,6 +52,7 @@ class Parts(NamedTuple):
     activity: Activity
     derived: Derived
     max_waiting: float
+    requires_position: bool | None
     warn_once: Callable[[str, str], None]  # a kind, and what follows "the source of the feed"
 
 
@@ -97,6 +99,7 @@ class Transfer:
         self._checkpoints = Checkpoints(
             parts.store, self._append_checkpoints, parts.derived.at(stored.stamp)
         )
+        self._history = History(stored, parts.requires_position)
         self._batch = _Batch()
         self._jobs_in_flight = 0
         self._reviews = 0  # since the last write, or the last reason to look
@@ -132,6 +135,7 @@ class Transfer:
         if not is_early:
             await self._room()
         CHECKPOINTS.set(self._checkpoints)
+        HISTORY.set(self._history)
         items: object = source(self._order.position)
         if not isinstance(items, AsyncIterable):
             if inspect.iscoroutine(items):
@@ -178,6 +182,7 @@ class Transfer:
             raise _refusal("the item", item["position"], error) from error
 
     def _append(self, item: Any, entry: Entry) -> None:
+        self._history.check(item)
         if not entry.jobs and item.get("at") is None and self._order.is_at_start:
             entry = entry._replace(is_start=True)
         verdict, batch = self._order.admit(item["position"], item["jobs"]), self._batch

@@ -12,6 +12,7 @@ from collections.abc import AsyncGenerator, Callable
 from typing import Any, NamedTuple
 
 from interrex._common.option_values import is_number, refusal
+from interrex._feed.history import HISTORY
 from interrex._feed.item import Jobs
 from interrex._feed.position import Position
 from interrex._feed.stop import REPORT, FeedStop
@@ -61,8 +62,8 @@ def _feed_of(first: Position | None) -> dict[str, object]:
     life = work.leadership._wait.life
     report = life.conversation.value()
     reported = report.get("position") if isinstance(report, dict) else None
-    mark = own.memory.mark if (own := REPORT.get(None)) else None
-    return {"feed": life.name, "stored": [first, reported], "wasReset": bool(mark and mark.seeks)}
+    age = history.age_ms if (history := HISTORY.get(None)) else None
+    return {"feed": life.name, "stored": [first, reported], "age": age}
 
 
 def postgres_outbox(

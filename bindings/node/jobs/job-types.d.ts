@@ -82,7 +82,9 @@ export interface ScheduleOptions extends Omit<RunOnceOptions, 'next' | 'signal'>
 
 /** A scheduled job says whether it may be repeated, because neither answer is safe for every job. */
 export type Repetition<Text = string> =
-  { retry: boolean | Text } | { attempts: number | Text; retry?: true | Text | undefined };
+  | { retry: true | Text }
+  | { retry: boolean | Text; attempts?: undefined }
+  | { attempts: number | Text; retry?: true | Text | undefined };
 
 export type EveryOptions = ScheduleOptions & Repetition;
 

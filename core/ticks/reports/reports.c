@@ -338,6 +338,14 @@ void irx__describe_timeout(irx_error *error, const irx__call *call, int64_t tick
     describe(error, IRX_ETIMEOUT, call->job->name, tick, what);
 }
 
+void irx__describe_delay(irx_error *error, const irx__run *run, const char *cause)
+{
+    char text[IRX_ERROR_TEXT_MAX];
+    snprintf(text, sizeof text, "%s. It is made up later, unless a newer tick becomes due first",
+             cause);
+    irx__describe_timeout(error, &run->call, run->due.tick, run->options.retry, text);
+}
+
 void irx__describe_manual_timeout(irx_error *error, const irx__call *call, const char *cause)
 {
     const char *job = call->job->name;

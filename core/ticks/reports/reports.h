@@ -36,6 +36,8 @@ void irx__report_no_lock(irx__ticks *ticks, const irx__run *run, const irx_error
 /* These two only word the error with which a call times out. */
 void irx__describe_timeout(irx_error *error, const irx__call *call, int64_t tick, bool retries,
                            const char *cause);
+/* A timeout of a tick that is still owed. */
+void irx__describe_delay(irx_error *error, const irx__run *run, const char *cause);
 void irx__describe_manual_timeout(irx_error *error, const irx__call *call, const char *cause);
 
 #endif

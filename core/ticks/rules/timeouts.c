@@ -45,6 +45,14 @@ static bool is_paused(const irx__ticks *ticks, const irx__run *run)
            irx__pause_covers(&run->call.job->record, run->due.tick, ticks->facts.wall_ms);
 }
 
+/* The call ends here, but the schedule asks for its latest tick again. */
+static bool is_made_up(const irx__ticks *ticks, const irx__run *run)
+{
+    const irx__job *job = run->call.job;
+    return run->options.catches_up && irx__run_is_due(run) && run->due.schedule && job->page &&
+           irx__tick_same_schedule(&run->due, &job->record) && ticks->facts.wall_ms < run->due.next;
+}
+
 bool irx__timeout_fails_run(irx__ticks *ticks, const irx__run *run, irx_error *error)
 {
     if (run->state != IRX__RUN_WAITING || irx__grace_is_obsolete(run) || is_paused(ticks, run) ||
@@ -55,6 +63,8 @@ bool irx__timeout_fails_run(irx__ticks *ticks, const irx__run *run, irx_error *e
         cause(ticks, run->call.job, &run->due, &run->options, run->grace.drained_until_ms > 0);
     if (run->purpose == IRX__FOR_MANUAL) {
         irx__describe_manual_timeout(error, &run->call, why);
+    } else if (is_made_up(ticks, run)) {
+        irx__describe_delay(error, run, why);
     } else {
         irx__describe_timeout(error, &run->call, run->due.tick, run->options.retry, why);
     }

@@ -165,3 +165,31 @@ it('computes the same ticks without the addon', () => {
     for (const now of [0, 5002, 5003, 5050])
       assert.equal(absent.periodDue(10, 3, from, now), native.periodDue(10, 3, from, now));
 });
+
+it('says of a tick that has outlasted its grace whether it is still made up', async (t) => {
+  const name = freshName();
+  const [ran, errors] = [[], new Map()];
+  const schedule = (election) => {
+    for (const retry of [true, false])
+      election.every(`${retry}`, 3000, ({ tick }) => ran.push([retry, tick]), {
+        retry,
+        grace: 100,
+      });
+    return election;
+  };
+  const leader = schedule(member(t, name));
+  await leader.start();
+  await until(async () => (await leader.jobs()).length === 2);
+  const observer = new Election({ name, url: 'memory:', timeout: 10_000, candidate: false });
+  t.after(() => observer.stop());
+  observer.on('warning', () => {});
+  observer.on('error', ({ message }) => errors.set(message.split('"')[1], message));
+  await schedule(observer).start();
+  await leader.stop();
+  await until(() => errors.size === 2);
+  assert.match(errors.get('true'), /no leader\. It is made up later, unless a newer tick/);
+  assert.match(errors.get('false'), /no leader$/);
+  const late = Date.parse(/tick (\S+)/.exec(errors.get('true'))[1]);
+  await schedule(member(t, name)).start();
+  await until(() => ran.some(([retry, tick]) => retry && tick === late));
+});

@@ -11,7 +11,7 @@ import { Controller, Get, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { getPartitionsToken, LeaderElectionModule, LeaderElectionService } from '@interrex/nestjs';
-import { Election } from 'interrex';
+import { current, Election } from 'interrex';
 import { Redis } from 'ioredis';
 
 const [name, folder] = process.argv.slice(2);
@@ -234,7 +234,7 @@ const EFFECTS = {
     await closeAll(others);
   },
 
-  async 'docs/start/tutorial.md: 3. Keep slow runs apart'() {
+  async 'docs/start/tutorial.md: 3. Skip the ticks during a slow run'() {
     const all = await bootThree();
     await until(() => printed.length >= 3);
     // Step 4: a shutdown waits for the run.
@@ -258,13 +258,24 @@ const EFFECTS = {
 
     // A run that loses its leadership charges no further account.
     const charged = [];
+    let signal;
     Billing.prototype.charge = async (account) => {
       charged.push(account);
+      const run = current();
       await service.election.stop();
+      signal = run.signal;
     };
     due.push('d', 'e');
-    await until(() => errors.length > 0);
-    assert.deepEqual([charged, errors.pop().code], [['d'], 'NOT_LEADER']);
+    await until(() => signal);
+    assert.deepEqual([charged, signal.reason.code], [['d'], 'NOT_LEADER']);
+    // With retry, that is no error: the tick is left to the next leader.
+    const successor = new Election({ ...place, name: 'accounts' }).on('warning', () => {});
+    const attempts = [];
+    successor.every('invoices', 1000, ({ attempt }) => attempts.push(attempt), { retry: true });
+    await successor.start();
+    await until(() => attempts.length > 0);
+    await successor.stop();
+    assert.equal(attempts[0], 2);
   },
 
   async 'docs/languages/nestjs.md: Configuring the module'() {
@@ -383,7 +394,7 @@ const EFFECTS = {
   async 'nestjs-module/README.md: @interrex/nestjs'() {
     await boot((await load()).AppModule);
     await runJobs();
-    assert.equal((await service.jobs())[0].job, 'Billing.invoices');
+    assert.equal((await service.jobs())[0].job, 'invoices');
   },
 };
 

@@ -144,13 +144,13 @@ class Site {
     this.#isWriting = false;
     await this.#writing;
     const rows = await this.#column("SELECT (payload->>'n')::int FROM outbox ORDER BY id");
-    await this.until(() => this.#ran.has(rows.at(-1)), 'the last job runs');
-    const left = async () => (await this.#column('SELECT id FROM bullmq.job')).length;
-    await this.until(async () => (await left()) === 0, 'every job is completed and removed');
+    await this.until(() => rows.every((n) => this.#ran.has(n)), "every row's job runs");
     return {
       rows,
       added: await this.#column('SELECT n FROM added ORDER BY arrival'),
       ran: [...this.#ran].sort((a, b) => a - b),
+      // One whose completion met a fault may stay in another state, which is up to the worker.
+      kept: await this.#column("SELECT id FROM bullmq.job WHERE state = 'completed'"),
       withIds: await this.#column("SELECT n FROM added WHERE opts ? 'jobId'"),
     };
   }

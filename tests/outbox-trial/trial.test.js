@@ -35,6 +35,6 @@ for (const setup of SETUPS) {
     }
     const { rows, ...jobs } = await site.finish();
     t.diagnostic(`${rows.length} rows`);
-    assert.deepEqual(jobs, { added: rows, ran: rows, withIds: [] });
+    assert.deepEqual(jobs, { added: rows, ran: rows, kept: [], withIds: [] });
   });
 }

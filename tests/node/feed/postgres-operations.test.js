@@ -13,6 +13,7 @@ const { Redis, load } = require('../queues/libraries.js');
 const { freshName, started, until } = require('../support/elections.js');
 const { upTo } = require('../support/feeds.js');
 const { startPostgres } = require('../support/postgres.js');
+const { startProxy } = require('../support/proxy.js');
 const { startRedis } = require('../support/redis.js');
 
 const { Queue, createPostgresBackend } = load('bullmq-6').library;
@@ -28,8 +29,9 @@ before(async () => {
 });
 after(() => server.stop());
 
-async function setUp(t, { role = 'postgres' } = {}) {
-  const [name, url] = [freshName(), `${server.url}?schema=interrex`];
+async function setUp(t, { role = 'postgres', port = server.port } = {}) {
+  const name = freshName();
+  const url = `postgres://postgres@127.0.0.1:${port}/postgres?schema=interrex`;
   const election = await started(t, { name, url, links: 'off', heartbeat: 300, timeout: 1500 });
   const connection = { connectionString: server.url.replace('postgres@', `${role}@`) };
   const queue = new Queue(name, { connection }, createPostgresBackend).on('error', () => {});
@@ -137,14 +139,17 @@ it('a stream that lost its last entries is continued from the stored checkpoints
 });
 
 it('a restored dump is noticed, and its missing jobs are added again', async (t) => {
-  const { start, events, warned, hasJobs } = await setUp(t);
+  const proxy = await startProxy(t, server.port);
+  const { start, events, warned, hasJobs } = await setUp(t, { port: proxy.port });
   start();
   events.last = 3;
   await hasJobs(upTo(3));
   await server.dump();
   events.last = 6;
   await hasJobs(upTo(6));
+  proxy.silence(); // or the election creates its schema first, and pg_restore fails
   await server.restore();
+  proxy.restore();
   events.last = 7;
   await warned(/went back from position 6 to position 3/);
   await hasJobs(upTo(7));

@@ -31,6 +31,7 @@ typedef struct connection {
     uint64_t number; /* in the order of coming */
     struct ev_io ready;
     struct ev_timer limit;
+    cli_request asked;
     cli_answer answer;
     size_t sent;
     int events;  /* that were told */
@@ -107,14 +108,13 @@ static void read_request(connection *c)
         }
         return;
     }
-    cli_request request;
     c->used += (size_t)got;
-    int status = cli_request_read(c->request, c->used, &request);
-    if (status == 200 && c->http->hosts && !cli_http_host_allowed(request.host, c->http->hosts)) {
+    int status = cli_request_read(c->request, c->used, &c->asked);
+    if (status == 200 && c->http->hosts && !cli_http_host_allowed(c->asked.host, c->http->hosts)) {
         status = 403;
     }
     if (status != 0) {
-        send_answer(c, cli_answer_to(c->http->election, &request, status));
+        send_answer(c, cli_answer_to(c->http->election, &c->asked, status));
     } else if (c->used == sizeof c->request) {
         refuse(c, 431);
     }
@@ -171,7 +171,7 @@ static void on_limit(struct ev_loop *loop, struct ev_timer *watcher, int events)
     (void)loop;
     (void)events;
     if (c->phase == PAUSING) {
-        send_answer(c, cli_answer_event(c->http->election));
+        send_answer(c, cli_answer_event(c->http->election, &c->asked));
     } else if (c->phase == ASKED) {
         refuse(c, 408);
     } else {

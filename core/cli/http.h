@@ -34,6 +34,6 @@ typedef struct cli_answer {
 
 /* `status` as cli_request_read gives it, or another one that refuses. */
 cli_answer cli_answer_to(irx_election *election, const cli_request *request, int status);
-cli_answer cli_answer_event(irx_election *election);
+cli_answer cli_answer_event(irx_election *election, const cli_request *request);
 
 #endif

@@ -139,20 +139,20 @@ static int tell_metrics(FILE *to, irx_election *election)
     return 200;
 }
 
-static int tell_event(FILE *to, irx_election *election)
+static void tell_event(FILE *to, irx_election *election, const cli_request *request)
 {
     char *state;
-    if (irx_election_state(election, &state) == 0) {
+    if (irx_election_state_for(election, request->query, &state) == 0) {
         fprintf(to, "data: %s\n\n", state);
         irx_text_free(state);
     }
-    return 200;
 }
 
-static int tell_first_event(FILE *to, irx_election *election)
+static int begin_events(FILE *to, irx_election *election)
 {
+    (void)election;
     fputs("retry: 100\n\n", to);
-    return tell_event(to, election);
+    return 200;
 }
 
 static int tell_page(FILE *to, irx_election *election)
@@ -168,7 +168,7 @@ typedef struct page {
     int (*tell)(FILE *to, irx_election *election);
 } page;
 
-static const page events = {"/events", "text/event-stream", tell_first_event};
+static const page events = {"/events", "text/event-stream", begin_events};
 static const page pages[] = {
     {"/", "text/html; charset=utf-8", tell_page},
     {"/leader", "application/json", tell_leader},
@@ -249,6 +249,9 @@ cli_answer cli_answer_to(irx_election *election, const cli_request *request, int
         return answer;
     }
     status = write_body(to, election, found, status == 200 ? 404 : status);
+    if (found == &events) {
+        tell_event(to, election, request);
+    }
     if (irx__written_end(&body, to) && (to = irx__written_begin(&whole)) != 0) {
         write_head(to, status, found ? found->type : "text/plain; charset=utf-8");
         if (found != &events) {
@@ -264,12 +267,12 @@ cli_answer cli_answer_to(irx_election *election, const cli_request *request, int
     return answer;
 }
 
-cli_answer cli_answer_event(irx_election *election)
+cli_answer cli_answer_event(irx_election *election, const cli_request *request)
 {
     irx__written event;
     FILE *to = irx__written_begin(&event);
     if (to) {
-        tell_event(to, election);
+        tell_event(to, election, request);
         irx__written_end(&event, to);
     }
     return (cli_answer){event.text, event.length, true, true, true};

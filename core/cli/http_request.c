@@ -28,6 +28,10 @@ static int on_target(llhttp_t *parser, const char *bytes, size_t length)
     irx__span_cut(&target, '?', &path);
     const size_t room = sizeof r->request->path - 1;
     memcpy(r->request->path, path.text, path.length < room ? path.length : room);
+    if (target.length > 0) {
+        const size_t most = sizeof r->request->query - 1;
+        memcpy(r->request->query, target.text, target.length < most ? target.length : most);
+    }
     return r->has_line ? HPE_OK : HPE_USER;
 }
 

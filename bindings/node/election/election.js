@@ -416,8 +416,8 @@ class Election extends NotingEmitter {
   }
 
   /** For the status page, which may come from another copy of this package: a line of JSON. */
-  [Symbol.for('interrex.state')]() {
-    return this.#handle.state();
+  [Symbol.for('interrex.state')](query = '') {
+    return this.#handle.state(query);
   }
 
   /** What it is now, for logs: nothing of the URL, which may hold a password. */

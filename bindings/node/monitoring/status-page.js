@@ -25,11 +25,11 @@ const HEADERS = {
   'x-content-type-options': 'nosniff',
 };
 
-/** A monitor that reads only `problems` or `problemCount` must see those of all. @param {any} election @param {any[]} others */
-function stateOf(election, others) {
-  if (others.length === 0) return election[STATE]();
+/** A monitor that reads only `problems` or `problemCount` must see those of all. @param {any} election @param {any[]} others @param {string} query */
+function stateOf(election, others, query) {
+  if (others.length === 0) return election[STATE](query);
   /** @type {State[]} */
-  const states = [election, ...others].map((member) => JSON.parse(member[STATE]()));
+  const states = [election, ...others].map((member) => JSON.parse(member[STATE](query)));
   const problems = states.flatMap(({ name, problems = [] }, index) =>
     index === 0 ? problems : problems.map((problem) => ({ ...problem, election: name })),
   );
@@ -52,11 +52,11 @@ function hasStopped(election) {
   return USE in election ? election[USE].exempt(isEmpty) : isEmpty();
 }
 
-/** @param {any} election @param {() => object[]} others @param {ServerResponse} response */
-async function tell(election, others, response) {
+/** @param {any} election @param {() => object[]} others @param {ServerResponse} response @param {string} query */
+async function tell(election, others, response, query) {
   response.write('retry: 100\n\n');
   for (let told = 0; told < TELL_TIMES && !response.destroyed; told++) {
-    const line = `data: ${stateOf(election, others())}\n\n`;
+    const line = `data: ${stateOf(election, others(), query)}\n\n`;
     if (!response.writableNeedDrain) response.write(line); // else its reader is slow
     await sleep(TELL_EVERY_MS);
     if (hasStopped(election)) break; // its server may be about to
@@ -78,7 +78,8 @@ function statusPageWith(election, others) {
     // A connection that is kept for the next request keeps its server from closing, too.
     if (live && request.httpVersionMajor === 1) response.setHeader('connection', 'close');
     response.writeHead(200, { ...HEADERS, 'content-type': type });
-    if (live) void tell(election, others, response);
+    const query = /\?(.*)/.exec(request.url ?? '')?.[1] ?? '';
+    if (live) void tell(election, others, response, query);
     else response.end(native.statusPage());
   };
 }

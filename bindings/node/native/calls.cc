@@ -241,7 +241,7 @@ Napi::Value Handle::Members(const Napi::CallbackInfo &info)
     return list;
 }
 
-Napi::Value Handle::Text(Napi::Env env, int (*read)(irx_election *, char **))
+Napi::Value Handle::Text(Napi::Env env, const std::function<int(irx_election *, char **)> &read)
 {
     if (election_ == nullptr) {
         return Napi::String::New(env, "");
@@ -265,9 +265,13 @@ Napi::Value Handle::Successions(const Napi::CallbackInfo &info)
     return Text(info.Env(), irx_election_successions);
 }
 
+// state(query)
 Napi::Value Handle::State(const Napi::CallbackInfo &info)
 {
-    return Text(info.Env(), irx_election_state);
+    const std::string query = info[0].IsString() ? info[0].As<Napi::String>().Utf8Value() : "";
+    return Text(info.Env(), [&query](irx_election *election, char **json) {
+        return irx_election_state_for(election, query.c_str(), json);
+    });
 }
 
 Napi::Value Handle::MetricsNow(const Napi::CallbackInfo &info)

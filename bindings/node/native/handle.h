@@ -10,6 +10,7 @@
 #include "convert.h"
 #include "interrex.h"
 
+#include <functional>
 #include <memory>
 #include <napi.h>
 #include <unordered_set>
@@ -92,7 +93,7 @@ class Handle : public Napi::ObjectWrap<Handle>
                               : Answer(env, code);
     }
 
-    Napi::Value Text(Napi::Env env, int (*read)(irx_election *, char **));
+    Napi::Value Text(Napi::Env env, const std::function<int(irx_election *, char **)> &read);
 
     Napi::Value Start(const Napi::CallbackInfo &info);
     Napi::Value Stop(const Napi::CallbackInfo &info);

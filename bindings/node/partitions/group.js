@@ -341,8 +341,8 @@ class Partitions extends EventEmitter {
   }
 
   /** For the status page. */
-  [STATE]() {
-    return this.#handle.state();
+  [STATE](query = '') {
+    return this.#handle.state(query);
   }
 
   toJSON() {

@@ -54,14 +54,14 @@ def page(election: Shown) -> Callable[[Scope, Receive, Send], Awaitable[None]]:
         body = b"retry: 100\n\n" if live else _interrex.status_page().encode()
         await send({"type": "http.response.body", "body": body, "more_body": live})
         if live:
-            await _tell(election, send)
+            await _tell(election, send, scope.get("query_string", b""))
 
     return application
 
 
-async def _tell(election: Shown, send: Send) -> None:
+async def _tell(election: Shown, send: Send, query: bytes) -> None:
     for _ in range(_TELL_TIMES):
-        state = f"data: {election._handle.state()}\n\n".encode()
+        state = f"data: {election._handle.state(query)}\n\n".encode()
         await send({"type": "http.response.body", "body": state, "more_body": True})
         await asyncio.sleep(_TELL_EVERY_S)
     await send({"type": "http.response.body", "body": b""})

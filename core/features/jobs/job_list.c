@@ -137,12 +137,32 @@ static int rank_of(const irx__job_choice *choice, const char *job, const irx__ti
     return record->outcome >= IRX_JOB_FAILED || irx__job_is_paused(record) ? NOTABLE : ORDINARY;
 }
 
+static int lower(char letter)
+{
+    return letter >= 'A' && letter <= 'Z' ? letter - 'A' + 'a' : letter;
+}
+
+/* strcasestr would depend on the application's locale. */
+static bool contains(const char *name, const char *part)
+{
+    for (;; name++) {
+        size_t same = 0;
+        while (part[same] && lower(name[same]) == lower(part[same])) {
+            same++;
+        }
+        if (!part[same] || !*name) {
+            return !part[same];
+        }
+    }
+}
+
 static void list_job(void *argument, const char *job, const irx__tick_record *record)
 {
     listing *list = argument;
     const irx__job_choice *choice = list->choice;
     list->seen++;
-    if (!choice || (list->printed < choice->most && rank_of(choice, job, record) == list->rank)) {
+    if (!choice || (list->printed < choice->most && contains(job, choice->part) &&
+                    rank_of(choice, job, record) == list->rank)) {
         fputs(list->printed++ > 0 ? "," : "", list->to);
         irx__job_print(list->to, job, record);
     }

@@ -30,6 +30,7 @@ typedef struct irx__job_choice {
     size_t most;
     bool (*is_urgent)(const void *argument, const char *job);
     const void *argument;
+    const char *part; /* that a name must contain, in either case of ASCII letters */
 } irx__job_choice;
 /* A JSON array of the chosen jobs, or with null of all; returns how many there are in all. */
 size_t irx__jobs_print(FILE *to, irx_election *election, const irx__job_choice *choice);

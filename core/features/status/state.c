@@ -2,6 +2,7 @@
  * language. The fencing token is not among it: a resource would take it for the leader's word. */
 #include "runtime/state.h"
 
+#include "base/digits.h"
 #include "base/json.h"
 #include "base/written.h"
 #include "features/features.h"
@@ -10,12 +11,14 @@
 #include "features/jobs/jobs.h"
 #include "features/locks/locks.h"
 #include "features/problems/problems.h"
+#include "os/clock.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { MEMBERS_MAX = 100, JOBS_MAX = 100, FEEDS_MAX = 100, LOCKS_MAX = 100, LINES_MAX = 40 };
-enum { PROBLEMS_MAX = 100 };
+enum { PROBLEMS_MAX = 100, FILTER_SIZE = 512 };
 
 typedef struct state {
     irx_election *election;
@@ -27,7 +30,26 @@ typedef struct state {
     char *history;
     irx__problems problems;
     irx__problems removed;
+    char filter[FILTER_SIZE]; /* a part of the names of the jobs to list */
 } state;
+
+/* The first parameter "job", as a form encodes it. Any others belong to the application. */
+static void read_filter(const char *query, char filter[FILTER_SIZE])
+{
+    static const char key[] = "job=";
+    while (*query && strncmp(query, key, strlen(key)) != 0) {
+        query += strcspn(query, "&");
+        query += *query == '&';
+    }
+    query += *query ? strlen(key) : 0;
+    size_t used = 0;
+    for (; *query && *query != '&' && used + 1 < FILTER_SIZE; query++) {
+        const int byte = *query == '%' ? irx__hex_byte(query + 1) : -1;
+        filter[used++] = (char)(byte > 0 ? byte : *query == '+' ? ' ' : *query);
+        query += byte > 0 ? 2 : 0;
+    }
+    filter[used] = '\0';
+}
 
 static void write_leader_and_meta(FILE *to, const state *s)
 {
@@ -80,6 +102,17 @@ static void write_locks(FILE *to, irx_election *e)
     }
 }
 
+static void write_check_command(FILE *to, const irx_election *e)
+{
+    const irx__command_place place = irx__command_place_of(&e->settings, NULL);
+    char *command = IRX__REMEDY(&place, "check");
+    if (command) {
+        fputs(",\"checkCommand\":", to);
+        irx__json_text(to, command, strlen(command));
+    }
+    free(command);
+}
+
 static void write_state(FILE *to, const state *s)
 {
     const irx_status *status = &s->status;
@@ -91,6 +124,8 @@ static void write_state(FILE *to, const state *s)
     } else {
         irx__state_id_field(to, status->session);
     }
+    fprintf(to, ",\"now\":%" PRId64, irx__clock_wall_ns() / 1000000);
+    write_check_command(to, s->election);
     fputs(",\"leader\":", to);
     write_leader_and_meta(to, s);
     fprintf(to, ",\"connected\":%s,\"guarantee\":\"%s\",\"remainingMs\":",
@@ -124,7 +159,7 @@ static void write_state(FILE *to, const state *s)
     fputs(",\"feeds\":", to);
     fprintf(to, ",\"feedCount\":%zu", irx__feeds_print(to, s->election, FEEDS_MAX));
     write_locks(to, s->election);
-    const irx__job_choice jobs = {JOBS_MAX, has_problem, &s->problems};
+    const irx__job_choice jobs = {JOBS_MAX, has_problem, &s->problems, s->filter};
     fputs(",\"jobs\":", to);
     fprintf(to, ",\"jobCount\":%zu,\"partitions\":",
             irx__jobs_print(to, irx__monitor_of(s->election), &jobs));
@@ -144,8 +179,14 @@ static void drop_cards(state *s)
 
 int irx_election_state(irx_election *election, char **json)
 {
+    return irx_election_state_for(election, "", json);
+}
+
+int irx_election_state_for(irx_election *election, const char *query, char **json)
+{
     *json = NULL;
     state s = {.election = election};
+    read_filter(query ? query : "", s.filter);
     int failed = irx_election_status(election, &s.status);
     if (!failed) {
         failed = irx_election_members(election, &s.members, &s.member_count);

@@ -169,7 +169,10 @@ describe('the status page', () => {
       await page.locator('#changes span + span').textContent(),
       `</script><h1> replaced ${label.replace('\u2069\u202e', '??')}, which shut down.`,
     );
-    assert.equal(await page.locator('img, form, button, input, a').count(), 0);
+    assert.equal(
+      await page.locator('img, form, button:not(#check *), input:not(#filter), a').count(),
+      0,
+    );
     assert.ok(await page.evaluate('document.body.scrollWidth <= innerWidth'));
     assert.deepEqual(page.troubles, []);
   });
@@ -259,7 +262,7 @@ describe('the status page', () => {
       }
       await send(states.healthy);
       assert.deepEqual(await green(), ['No problems']);
-      await page.evaluate('now += 5000');
+      await page.evaluate('elapsed += 5000');
       await assert.rejects(send({ ...states.healthy, jobs: 'malformed' }));
       await shows(page, 'verdict', /^Status unknown$/);
       assert.deepEqual(await green(), []);
@@ -286,8 +289,10 @@ describe('the status page', () => {
     await t.test("and gives each job's schedule", async () => {
       const shownAs = {
         '0 3 * * * Europe/Berlin': '0 3 * * * Europe/Berlin',
-        'every 7200000 ms +90000 ms': 'every 2 h +90 s',
-        'every 1500 ms': 'every 1500 ms',
+        'every 7200000 ms +90000 ms': 'every 2 h, offset by 1 min 30 s',
+        'every 86400000 ms +17345 ms': 'every day, offset by 17 s',
+        'every 5400000 ms': 'every 1 h 30 min',
+        'every 1500 ms': 'every 1.5 s',
         [states.MARKUP]: states.MARKUP,
       };
       const [job] = states.healthy.jobs;

@@ -256,16 +256,35 @@ static PyObject *handle_metrics(irx_election *election)
     return code == 0 ? irx__py_metrics(&metrics) : irx__py_raise(code, NULL);
 }
 
-static PyObject *text_of(irx_election *election, int (*read)(irx_election *, char **))
+/* Frees the text. */
+static PyObject *text_or_error(int code, char *text)
 {
-    char *text = NULL;
-    int code = read(election, &text);
     if (code != 0) {
         return irx__py_raise(code, NULL);
     }
     PyObject *result = PyUnicode_DecodeUTF8(text, (Py_ssize_t)strlen(text), "replace");
     irx_text_free(text);
     return result;
+}
+
+static PyObject *text_of(irx_election *election, int (*read)(irx_election *, char **))
+{
+    char *text = NULL;
+    int code = read(election, &text);
+    return text_or_error(code, text);
+}
+
+static PyObject *handle_state(PyObject *object, PyObject *args)
+{
+    const char *query = "";
+    Py_ssize_t length = 0;
+    irx_election *election = irx__py_parsed(object, args, "|y#:state", &query, &length);
+    if (!election) {
+        return NULL;
+    }
+    char *text = NULL;
+    int code = irx_election_state_for(election, query, &text);
+    return text_or_error(code, text);
 }
 
 static int read_problems(irx_election *election, char **json)
@@ -312,7 +331,6 @@ static PyObject *handle_event_fd(irx_election *election)
     _(problems, text_of(election, read_problems))                                                  \
     _(history, text_of(election, irx_election_history))                                            \
     _(successions, text_of(election, irx_election_successions))                                    \
-    _(state, text_of(election, irx_election_state))                                                \
     _(status, handle_status(election))                                                             \
     _(members, handle_members(election))                                                           \
     _(metrics, handle_metrics(election))                                                           \
@@ -331,6 +349,7 @@ static PyObject *handle_event_fd(irx_election *election)
     _(log_in, handle_log_in, METH_VARARGS)                                                         \
     _(login_failed, handle_login_failed, METH_O)                                                   \
     _(transfer, handle_transfer, METH_O)                                                           \
+    _(state, handle_state, METH_VARARGS)                                                           \
     _(meta_of, handle_meta_of, METH_O)                                                             \
     IRX_PY_METHODS(_)
 

@@ -52,6 +52,7 @@ const problem = (kind, name) => ({
 const healthy = {
   name: 'shop',
   id: leader.id,
+  now: NOW,
   leader,
   connected: true,
   guarantee: 'lease',
@@ -108,15 +109,16 @@ const crowded = {
   jobs: tenants.map(failedJob),
 };
 
-/** Loads the page with its clock at the global `now`, and returns a function that sends it a state. */
+/** Loads the page with a wrong clock and its timer at the global `elapsed`, and returns a function that sends it a state. */
 async function openWithFixtures(page, url) {
   await page.addInitScript(`
-    window.now = ${NOW};
-    Date.now = () => now;
-    window.EventSource = function () { window.stream = this; };`);
+    window.elapsed = 0;
+    performance.now = () => elapsed;
+    Date.now = () => ${ago(100_000)};
+    window.EventSource = function () { window.stream = this; this.close = () => {}; };`);
   await page.goto(url);
   return (state) =>
     page.evaluate((data) => globalThis.stream.onmessage({ data }), JSON.stringify(state));
 }
 
-module.exports = { MARKUP, broken, crowded, healthy, openWithFixtures };
+module.exports = { MARKUP, NOW, broken, crowded, healthy, openWithFixtures };

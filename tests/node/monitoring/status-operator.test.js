@@ -1,0 +1,192 @@
+'use strict';
+// What an operator does on the status page, in a browser: finding a job, copying a command, and reading it all.
+
+const assert = require('node:assert/strict');
+const { execFileSync, spawn } = require('node:child_process');
+const { createServer } = require('node:http');
+const path = require('node:path');
+const { after, before, describe, it } = require('node:test');
+const { chromium } = require('playwright-core');
+const { statusPage } = require('interrex/status');
+const { LIMIT_MS, leading, until } = require('../support/elections.js');
+const states = require('../support/monitoring/states.js');
+const { freePort, startRedis } = require('../support/redis.js');
+
+const BROWSER = 'chromium-headless-shell';
+const ROOT = path.join(__dirname, '..', '..', '..');
+const PLAIN_HOST = 'ops.test'; // unlike a loopback address, it is no secure context
+
+const PYTHON = `
+import sys, time, uvicorn
+from interrex import Election, status
+with Election(name="shop", url="memory:") as election:
+    while not election.is_leader():
+        time.sleep(0.01)
+    for name in sys.argv[2:]:
+        election.run_once(name, 1, lambda *_: None)
+    uvicorn.run(status.page(election), port=int(sys.argv[1]), log_level="warning", lifespan="off")`;
+
+describe('an operator on the status page', () => {
+  let store;
+  let browser;
+  before(async () => {
+    execFileSync('scripts/bootstrap.sh', [BROWSER], { cwd: ROOT, stdio: 'inherit' });
+    store = await startRedis();
+    browser = await chromium.launch({
+      executablePath: `/usr/bin/${BROWSER}`,
+      args: [`--host-resolver-rules=MAP ${PLAIN_HOST} 127.0.0.1`, '--no-proxy-server'],
+    });
+  });
+  after(async () => {
+    await browser?.close();
+    await store?.stop();
+  });
+
+  async function serve(t, handler) {
+    const server = createServer(handler);
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    t.after(() => server.close().closeAllConnections());
+    return server.address().port;
+  }
+
+  async function newPage(t) {
+    const page = await browser.newPage();
+    t.after(() => page.close());
+    page.setDefaultTimeout(LIMIT_MS);
+    return page;
+  }
+
+  const shows = (page, selector, what) =>
+    until(
+      async () => what.test(await page.locator(selector).innerText()),
+      () => `${selector} says ${what}`,
+    );
+
+  async function withFixtures(t, host = '127.0.0.1') {
+    const port = await serve(t, statusPage(await leading(t, { name: 'shop', url: 'memory:' })));
+    const page = await newPage(t);
+    return { page, send: await states.openWithFixtures(page, `http://${host}:${port}/`) };
+  }
+
+  it('finds any job on every server, and can list them all', async (t) => {
+    const url = `redis://127.0.0.1:${store.port}`;
+    const election = await leading(t, { name: 'shop', url });
+    const last = 'zz Müller & Co+100%';
+    const names = [...Array.from({ length: 130 }, (_, i) => `tenant-${i}`), last];
+    await Promise.all(names.map((name) => election.runOnce(name, 1, () => {})));
+
+    const ports = [await serve(t, statusPage(election)), await freePort(), await freePort()];
+    const observe = ['run', '--name', 'shop', '--url', url, '--candidate=false'];
+    for (const [program, ...args] of [
+      ['python3', '-c', PYTHON, String(ports[1]), ...names],
+      ['interrex', ...observe, '--http', String(ports[2])],
+    ]) {
+      const child = spawn(program, args, { stdio: 'inherit' });
+      t.after(() => child.kill('SIGKILL'));
+    }
+
+    const page = await newPage(t);
+    for (const port of ports) {
+      const address = `http://127.0.0.1:${port}/?myjob=1`;
+      await until(() => fetch(address).then(Boolean, () => false), `${address} is served`);
+      await page.goto(address);
+      await shows(page, '#jobs', /This page has 100 of 131\./);
+      const listed = await page.locator('#jobs td:first-child .name').allTextContents();
+      const missing = names.find((name) => !listed.includes(name));
+      for (const name of [missing, last]) {
+        await page.fill(
+          '#filter',
+          name.replace(/[a-z]/g, (letter) => letter.toUpperCase()),
+        );
+        await page.locator('#jobs .name').getByText(name, { exact: true }).waitFor();
+      }
+      await page.fill('#filter', 'tenant');
+      await shows(page, '#jobs', /the first 100 matches/);
+      await page.fill('#filter', 'none');
+      await shows(page, '#jobs', /No job has that in its name/);
+      await page.fill('#filter', '');
+    }
+
+    const command = await page.locator('#jobs code').textContent();
+    const env = { ...process.env, INTERREX_URL: url };
+    const printed = execFileSync('sh', ['-c', command], { env, encoding: 'utf8' });
+    for (const name of names) assert.ok(printed.includes(name), name);
+  });
+
+  for (const host of ['127.0.0.1', PLAIN_HOST]) {
+    it(`copies a command by keyboard at ${host}, with its exact names`, async (t) => {
+      const { page, send } = await withFixtures(t, host);
+      assert.equal(await page.evaluate('isSecureContext'), host !== PLAIN_HOST);
+      const name = 'a  שלום\u202eb';
+      const problems = [{ ...states.broken.problems[1], remedy: `printf %s '${name}'` }];
+      await send({ ...states.healthy, problems, problemCount: 1 });
+      await page.keyboard.press('Tab');
+      await page.keyboard.press('Enter');
+      await shows(page, '#problems button', /^Copied$/);
+
+      await page.evaluate("document.body.append(document.createElement('textarea'))");
+      await page.press('textarea', 'ControlOrMeta+V');
+      const pasted = await page.inputValue('textarea');
+      assert.equal(pasted, await page.locator('#problems code').textContent());
+      assert.equal(execFileSync('sh', ['-c', pasted], { encoding: 'utf8' }), name);
+    });
+  }
+
+  it('gets updates again after a stream has gone silent', async (t) => {
+    const page = await newPage(t);
+    const handler = statusPage(await leading(t, { name: 'shop', url: 'memory:' }));
+    let streams = 0;
+    const port = await serve(t, (request, response) => {
+      if (request.headers.accept !== 'text/event-stream' || streams++ > 0)
+        return handler(request, response);
+      response.writeHead(200, { 'content-type': 'text/event-stream' });
+      response.write(`data: ${JSON.stringify(states.healthy)}\n\n`);
+    });
+    await page.goto(`http://127.0.0.1:${port}/`);
+    await shows(page, '#verdict', /^No problems$/);
+    await shows(page, '#verdict', /^No known problems$/);
+  });
+
+  it("reads a retry and its failure by the member's clock", async (t) => {
+    const { page, send } = await withFixtures(t);
+    const job = states.broken.jobs.at(-1);
+    const lastFailure = { ...job.lastFailure, at: states.NOW - 10_000 };
+    await send({
+      ...states.healthy,
+      jobs: [{ ...job, lastFailure, retryAt: states.NOW + 50_000 }],
+    });
+    await shows(
+      page,
+      '#jobs',
+      /Last failure 10 s ago [^]*\s3 min ago\s[^]*retry in 50 s\s+in 7 min/,
+    );
+  });
+
+  it('sees right-to-left names in the order of their sentence', async (t) => {
+    const { page, send } = await withFixtures(t);
+    const { leader } = states.healthy;
+    const meta = { first: 'שרת ראשי', مدينة: 7 };
+    await send({ ...states.healthy, members: [{ ...leader, meta }] });
+    const names = page.locator('#members bdi');
+    assert.deepEqual(await names.allTextContents(), ['שרת ראשי', 'مدينة']);
+    const [first, second] = await Promise.all([0, 1].map((i) => names.nth(i).boundingBox()));
+    assert.ok(first.x < second.x);
+  });
+
+  it('sees the leader, the problems and how to get more while details are off', async (t) => {
+    const { page, send } = await withFixtures(t);
+    const hidden = ['label', 'runner', 'holder', 'key', 'position', 'history'];
+    const isHidden = (key, owner) => hidden.includes(key) || (key === 'message' && !owner.kind);
+    const text = JSON.stringify(states.broken, function (key, value) {
+      return isHidden(key, this) ? null : value;
+    });
+    await send({ ...JSON.parse(text), details: false });
+    await shows(page, 'header', /^4 problems\s[^]*\saaaaaaaa leads$/);
+    assert.equal(await page.locator('#problems code').count(), 4);
+    await shows(page, '#private', /details: true.*guards.*details=True.*--http-details/);
+    assert.doesNotMatch(await page.locator('main').textContent(), /null|undefined/);
+    await send(states.broken);
+    await shows(page, 'header', /\sweb-1 leads$/);
+    assert.equal(await page.locator('#private').textContent(), '');
+  });
+});

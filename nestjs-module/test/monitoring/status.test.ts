@@ -52,7 +52,7 @@ class Broken {
 interface State {
   problemCount: number;
   problems: (Problem & { election?: string })[];
-  others?: { name: string }[];
+  others?: { name: string; jobs: { job: string }[] }[];
 }
 
 async function stateAt(url: string): Promise<State> {
@@ -127,6 +127,9 @@ describe('LeaderStatusModule', () => {
         all.others!.map(({ name }) => name),
         ['reports', 'tenants'],
       );
+      const found = async (part: string) =>
+        (await stateAt(`${url}/all?job=${part}`)).others![0]!.jobs.map(({ job }) => job);
+      assert.deepEqual([await found('REPORT'), await found('other')], [['Broken.report'], []]);
       const { problemCount, others } = await stateAt(`${url}/root`);
       assert.deepEqual([problemCount, others], [1, undefined]);
     } finally {

@@ -124,8 +124,6 @@ static void write_state(FILE *to, const state *s)
     } else {
         irx__state_id_field(to, status->session);
     }
-    fprintf(to, ",\"now\":%" PRId64, irx__clock_wall_ns() / 1000000);
-    write_check_command(to, s->election);
     fputs(",\"leader\":", to);
     write_leader_and_meta(to, s);
     fprintf(to, ",\"connected\":%s,\"guarantee\":\"%s\",\"remainingMs\":",
@@ -159,6 +157,8 @@ static void write_state(FILE *to, const state *s)
     fputs(",\"feeds\":", to);
     fprintf(to, ",\"feedCount\":%zu", irx__feeds_print(to, s->election, FEEDS_MAX));
     write_locks(to, s->election);
+    fprintf(to, ",\"now\":%" PRId64, irx__clock_wall_ns() / 1000000);
+    write_check_command(to, s->election);
     const irx__job_choice jobs = {JOBS_MAX, has_problem, &s->problems, s->filter};
     fputs(",\"jobs\":", to);
     fprintf(to, ",\"jobCount\":%zu,\"partitions\":",

@@ -1,6 +1,7 @@
 /* Dates the loss of the store and of the leader. A healthy election reads no clock for it. */
 #include "runtime/onsets.h"
 
+#include "engine/session.h"
 #include "os/clock.h"
 #include "runtime/election.h"
 
@@ -20,7 +21,7 @@ void irx__onsets_start(irx_election *e)
     atomic_store(&e->onsets.leaderless_ms, 0);
     atomic_store(&e->onsets.renewed_ms, 0);
     atomic_store(&e->onsets.idle_ms, 0);
-    e->onsets.is_write_refused = false;
+    e->onsets.is_write_refused = e->onsets.has_lease_lapsed = false;
 }
 
 /* The holder of a kernel lock does not renew, and is alive for as long as it has a row. */
@@ -29,7 +30,23 @@ void irx__onsets_note_leader(irx_election *e)
     const irx_id leader = e->leader.session;
     const bool is_gone =
         e->options.kernel && !irx_id_equal(leader, e->session) && !irx__roster_find(e, leader);
-    irx__onset_set(&e->onsets.leaderless_ms, irx_id_none(leader) || is_gone);
+    const bool has_lapsed = e->onsets.has_lease_lapsed && !irx_id_equal(leader, e->session);
+    irx__onset_set(&e->onsets.leaderless_ms, irx_id_none(leader) || is_gone || has_lapsed);
+}
+
+/* A store that restarts with its data still names the former leader, and the members wait for a hold before they
+ * claim. Only a steady leader continues in the new epoch, and only while its lease lasts. The command needs no
+ * such guess, because it waits for a renewal. */
+static bool has_lease_lapsed(const irx_election *e, const irx_record *record)
+{
+    if (e->options.hidden || e->options.kernel || irx_id_none(record->epoch) ||
+        irx_id_none(e->epoch) || irx_id_equal(record->epoch, e->epoch)) {
+        return false;
+    }
+    const int64_t renewed_ms = atomic_load(&e->onsets.renewed_ms);
+    return !irx__session_is_steady(record->session) ||
+           (renewed_ms > 0 &&
+            irx__clock_wall_ns() / 1000000 - renewed_ms > record->hold_ns / 1000000);
 }
 
 static bool has_failed(const irx_result *result)
@@ -62,6 +79,9 @@ void irx__onsets_note_result(irx_election *e, irx_op_kind kind, const irx_result
     }
     const bool is_dated = e->beat >= DATED_BEAT_LEAST && e->beat <= INT64_MAX;
     atomic_store(&e->onsets.renewed_ms, is_dated ? (int64_t)e->beat : 0);
+    if (result->has_record) {
+        e->onsets.has_lease_lapsed = has_lease_lapsed(e, &result->record);
+    }
     irx__onsets_note_leader(e);
     note_write(e, kind, result);
     irx__onset_set(&e->onsets.unanswered_ms,

@@ -16,6 +16,7 @@ typedef struct irx__onsets {
 
     /* The loop thread's own. */
     bool is_write_refused;
+    bool has_lease_lapsed;
     uint64_t beat;
 } irx__onsets;
 

@@ -177,6 +177,20 @@ static void drop_cards(state *s)
     }
 }
 
+/* The record can still name a member that is known not to lead. */
+static void drop_former_leader(state *s)
+{
+    if (s->status.remaining_ms > 0 || atomic_load(&s->election->onsets.leaderless_ms) == 0) {
+        return;
+    }
+    for (size_t i = 0; i < s->member_count; i++) {
+        if (irx_id_equal(s->members[i].session, s->status.leader.session)) {
+            s->members[i].role = IRX_ROLE_FOLLOWER;
+        }
+    }
+    s->status.leader = (irx_leader){0};
+}
+
 int irx_election_state(irx_election *election, char **json)
 {
     return irx_election_state_for(election, "", json);
@@ -192,6 +206,7 @@ int irx_election_state_for(irx_election *election, const char *query, char **jso
         failed = irx_election_members(election, &s.members, &s.member_count);
     }
     if (!failed) {
+        drop_former_leader(&s);
         failed = irx__ownership_read(&s.ownership, election, s.members, s.member_count);
         drop_cards(&s);
     }

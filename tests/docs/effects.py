@@ -3,6 +3,7 @@
 import dataclasses
 import pathlib
 import re
+import subprocess
 import urllib.request
 from collections.abc import Callable
 
@@ -40,10 +41,18 @@ def has_checkpoint(client: Redis, found: re.Match[str]) -> bool:
     return int(published(client, f"imports/{found[1]}") or 0) >= 1
 
 
-def serves_page(_: Redis, found: re.Match[str]) -> bool:
+def serves_page(client: Redis, found: re.Match[str]) -> bool:
+    """The page also lists a job that has failed in another process."""
+    url = "redis://{host}:{port}".format(**client.connection_pool.connection_kwargs)
+    tick = ["run", "--name", "billing", "--url", url, "--job", "export", "--tick", "1", "false"]
+    subprocess.run(["interrex", *tick], capture_output=True, check=False, timeout=60)
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with direct.open(f"http://127.0.0.1:{found[1]}") as answer:
-        return b"<title>" in answer.read()
+    page = f"http://127.0.0.1:{found[1]}"
+    live = urllib.request.Request(page, headers={"accept": "text/event-stream"})
+    with direct.open(page) as answer, direct.open(live) as states:
+        shows = b"<title>" in answer.read() and any(b'"job-failed"' in line for line in states)
+    client.delete("interrex:{billing}")  # so that this leadership does not pass for the program's
+    return shows
 
 
 LEADS = Effect(r"^leading, term (?P<term>\d+)$")

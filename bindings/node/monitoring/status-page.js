@@ -52,9 +52,16 @@ function hasStopped(election) {
   return USE in election ? election[USE].exempt(isEmpty) : isEmpty();
 }
 
+/** A member without jobs knows them only while it is asked for problems. A failure shows in the state. @param {any[]} members */
+function followJobs(members) {
+  const read = Promise.allSettled(members.map(async (member) => member.problems()));
+  return Promise.race([read, sleep(TELL_EVERY_MS, null, { ref: false })]);
+}
+
 /** @param {any} election @param {() => object[]} others @param {ServerResponse} response @param {string} query */
 async function tell(election, others, response, query) {
   response.write('retry: 100\n\n');
+  await followJobs([election, ...others()]);
   for (let told = 0; told < TELL_TIMES && !response.destroyed; told++) {
     const line = `data: ${stateOf(election, others(), query)}\n\n`;
     if (!response.writableNeedDrain) response.write(line); // else its reader is slow

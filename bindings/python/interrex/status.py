@@ -8,10 +8,13 @@ It is read-only, and shows everything to anyone who can open its address.
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import inspect
 from collections.abc import Awaitable, Callable, MutableMapping
 from typing import Any, TypeAlias
 
 from interrex import _interrex
+from interrex._errors import InterrexError
 from interrex._member.base import BaseElection
 from interrex._partitions.base import BasePartitions
 
@@ -59,7 +62,16 @@ def page(election: Shown) -> Callable[[Scope, Receive, Send], Awaitable[None]]:
     return application
 
 
+async def _follow_jobs(election: Any) -> None:
+    """Ask for problems, so that a member without jobs follows them. The state shows a failure."""
+    is_async = inspect.iscoroutinefunction(election.problems)
+    read = election.problems() if is_async else asyncio.to_thread(election.problems)
+    with contextlib.suppress(InterrexError, asyncio.TimeoutError):
+        await asyncio.wait_for(read, _TELL_EVERY_S)
+
+
 async def _tell(election: Shown, send: Send, query: bytes) -> None:
+    await _follow_jobs(election)
     for _ in range(_TELL_TIMES):
         state = f"data: {election._handle.state(query)}\n\n".encode()
         await send({"type": "http.response.body", "body": state, "more_body": True})

@@ -40,6 +40,9 @@ def test_a_job_ledger_keeps_its_records_and_repeats_only_the_retry(restore):
     crashed = old["jobs"]["crashed"]
     for run in (crashed, *crashed.get("recent", [])):
         run["outcome"] = "interrupted"
+    assert new["jobs"]["failed"]["last_failure"] is None or (
+        new["jobs"]["failed"]["last_failure"].pop("at") > 0  # 0.9 stores it, but does not list it
+    )
     fields = old["jobs"]["done"].keys()  # a release may add others
     assert {job: {key: row[key] for key in fields} for job, row in new["jobs"].items()} == old[
         "jobs"

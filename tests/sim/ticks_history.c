@@ -175,12 +175,51 @@ static void a_successful_rerun_is_the_success_of_its_tick(void **state)
     assert_int_equal(success_after_rerun(4, IRX_JOB_DONE), 4);
 }
 
+static void a_rerun_does_not_pass_for_the_last_attempt(void **state)
+{
+    (void)state;
+    set_page("{'a':{'outcome':'failed','tick':1,'at':5,'attempt':3,'runner':'former'}}");
+    success_after_rerun(1, IRX_JOB_DONE);
+    const irx__tick_record *record = stored("a");
+    assert_true(record->attempts.is_made_up && record->at_ms == record->manual.at_ms);
+    assert_string_equal(record->runner, record->manual.runner);
+    run(2, IRX_JOB_DONE);
+    assert_false(page_has("madeUp"));
+}
+
+static void old_failures_give_way_to_current_ones_and_to_runs(void **state)
+{
+    (void)state;
+    static const char *const jobs[] = {"oldest", "c", "d", "e", "f", "newest"};
+    for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
+        fail_with(ASK(.job = jobs[i], .tick = 1), jobs[i]);
+        end_request(ASK(.job = jobs[i], .tick = 2), IRX_JOB_DONE);
+        pass_time(1);
+    }
+    for (int64_t tick = 1; tick <= 20; tick++) {
+        run(tick * tick, IRX_JOB_DONE);
+    }
+    fail_with(ASK(.tick = 441), "a message that is much longer than forty bytes, to its end");
+    static const char *const lost[] = {":\"oldest\"", ":\"newest\"", "@31", "\"runs\"", "its end"};
+    size_t length = strlen(f.pages[0].text);
+    for (size_t i = 0; i < sizeof lost / sizeof *lost; i++) {
+        f.ticks->page_bytes = length - 1;
+        char *text = irx__page_print(f.ticks, &f.ticks->pages[0], &length);
+        for (size_t j = 0; j < sizeof lost / sizeof *lost; j++) {
+            assert_true((!strstr(text, lost[j])) == (j <= i));
+        }
+        free(text);
+    }
+}
+
 int run_history_cases(void)
 {
     static const struct CMUnitTest tests[] = {
         CASE(the_last_success_outlasts_failures_and_its_runner),
         CASE(a_success_of_a_clock_that_was_ahead_is_disregarded),
         CASE(a_successful_rerun_is_the_success_of_its_tick),
+        CASE(a_rerun_does_not_pass_for_the_last_attempt),
+        CASE(old_failures_give_way_to_current_ones_and_to_runs),
         CASE(overlapping_runs_each_keep_their_outcome),
         CASE(runs_that_have_left_the_history_are_summed_up),
         CASE(a_crash_counts_once_until_a_run_is_done),

@@ -28,7 +28,7 @@ const newRow = (job) => ({
   ...{ job, tick: null, outcome: 'none', attempt: 0, runner: null, startedAt: null },
   ...{ durationMs: null, since: Date.now(), next: null, schedule: null, unscheduled: false },
   ...{ skippedTick: null, skips: 0, paused: false, pausedUntil: null, manual: null },
-  ...{ lastSuccess: null, lastFailure: null, recent: [], misses: 0 },
+  ...{ lastSuccess: null, lastFailure: null, recent: [], misses: 0, retryAt: null },
 });
 
 /** @param {Row | undefined} row */
@@ -161,6 +161,7 @@ class Ticks {
     if (outcome === 'failed')
       row.lastFailure = {
         tick: Number(tick ?? startedAt),
+        at: Date.now(),
         runner: this.#label,
         name: null,
         message: null,

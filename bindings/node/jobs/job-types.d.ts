@@ -113,6 +113,7 @@ export interface JobRecord {
   /** Null before the first run. */
   readonly tick: number | null;
   readonly outcome: JobOutcome;
+  /** 0 before the first run, and if the record describes a manual run that has made up for the tick. */
   readonly attempt: number;
   /** The label of the member that ran it. */
   readonly runner: string | null;
@@ -122,6 +123,8 @@ export interface JobRecord {
   readonly since: number | null;
   /** When it is next due, if its scheduler reports that. */
   readonly next: number | null;
+  /** When the failed tick gets its next attempt. Null if none is planned. */
+  readonly retryAt: number | null;
   readonly schedule: string | null;
   /** The last tick that was skipped, because the job was running or paused. */
   readonly skippedTick: number | null;
@@ -138,10 +141,12 @@ export interface JobRecord {
   readonly unscheduled: boolean;
   /** The latest tick whose run was done. */
   readonly lastSuccess: number | null;
-  /** The last run that threw, which later successes leave in place. */
+  /** The last run that threw, which later successes leave in place unless the ledger needs the room. */
   readonly lastFailure: {
     /** For a manual run, the time of its start. */
     readonly tick: number;
+    /** When it failed. */
+    readonly at: number;
     readonly runner: string | null;
     readonly name: string | null;
     /** Up to 200 bytes, with credentials in URLs masked. Null with `storeJobErrors: false`. */

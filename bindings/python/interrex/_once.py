@@ -76,13 +76,29 @@ class ManualRun(NamedTuple):
     duration: float | None
 
 
-class JobFailure(NamedTuple):
-    """A job's last run that raised. The ``tick`` of a manual run is the time of its start."""
-
+class _FailureFields(NamedTuple):
     tick: int
     runner: str | None
     name: str | None
     message: str | None
+
+
+class JobFailure(_FailureFields):
+    """A job's last run that raised. The ``tick`` of a manual run is the time of its start."""
+
+    at: int = 0
+    """When it failed. This is not part of the tuple, which programs may unpack."""
+
+    def __new__(
+        cls, tick: int, runner: str | None, name: str | None, message: str | None, at: int = 0
+    ) -> JobFailure:
+        """Take all that `_asdict` returns."""
+        failure = super().__new__(cls, tick, runner, name, message)
+        failure.at = at
+        return failure
+
+    def _asdict(self) -> dict[str, Any]:
+        return {**super()._asdict(), "at": self.at}
 
 
 class RecentRun(NamedTuple):
@@ -130,6 +146,8 @@ class JobRecord(_JobFields):
     The attributes after ``schedule`` are not part of the tuple, which programs may unpack.
     """
 
+    retry_at: int | None = None
+    """When the failed tick gets its next attempt, if one is planned."""
     skipped_tick: int | None = None
     """The last tick that was skipped, because the job was still running or paused."""
     skips: int = 0

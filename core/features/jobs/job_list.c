@@ -18,6 +18,12 @@ int64_t irx__job_overdue_ms(const irx__tick_record *record)
     return irx__overdue_ms(record, irx__clock_wall_ns() / 1000000);
 }
 
+int64_t irx__job_retry_ms(const irx__tick_record *record)
+{
+    const bool is_open = record->outcome == IRX_JOB_FAILED && !record->attempts.is_last;
+    return is_open ? record->attempts.again_ms : 0;
+}
+
 size_t irx__job_recent_failures(const irx__tick_record *record)
 {
     size_t count = record->outcome >= IRX_JOB_FAILED;
@@ -62,6 +68,7 @@ static void print_failure(FILE *to, const irx__failure *failure)
         return;
     }
     fprintf(to, ",\"lastFailure\":{\"tick\":%" PRId64, failure->tick);
+    print_number(to, "at", failure->at_ms, true);
     print_text(to, "runner", failure->runner);
     print_text(to, "name", failure->name);
     print_text(to, "message", failure->message);
@@ -98,12 +105,13 @@ void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
     irx__json_text(to, job, strlen(job));
     print_number(to, "tick", record->tick, has_run);
     print_text(to, "outcome", irx_job_outcome_text(record->outcome));
-    print_number(to, "attempt", record->attempt, true);
+    print_number(to, "attempt", record->attempts.is_made_up ? 0 : record->attempt, true);
     print_text(to, "runner", record->runner);
     print_number(to, "startedAt", record->at_ms, has_run);
     print_number(to, "durationMs", record->duration_ms, record->duration_ms >= 0);
     print_number(to, "since", record->at_ms, !has_run && !record->is_brief);
     print_number(to, "next", record->next, record->next > 0);
+    print_number(to, "retryAt", irx__job_retry_ms(record), irx__job_retry_ms(record) > 0);
     print_text(to, "schedule", record->schedule);
     print_number(to, "skippedTick", record->skipped, record->skipped != IRX__NO_TICK);
     print_number(to, "skips", record->skips, true);

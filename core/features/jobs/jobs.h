@@ -37,6 +37,8 @@ size_t irx__jobs_print(FILE *to, irx_election *election, const irx__job_choice *
 bool irx__job_is_paused(const irx__tick_record *record);
 /* irx__overdue_ms at present. */
 int64_t irx__job_overdue_ms(const irx__tick_record *record);
+/* When the failed tick gets its next attempt, in Unix milliseconds; 0: never. */
+int64_t irx__job_retry_ms(const irx__tick_record *record);
 /* How many of its recent runs failed or were interrupted. */
 size_t irx__job_recent_failures(const irx__tick_record *record);
 

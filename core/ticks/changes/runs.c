@@ -141,7 +141,11 @@ static void end_manual(irx__ticks *ticks, irx__job *job, const irx__run *run)
     job->record.manual.outcome = run->end.outcome;
     job->record.manual.duration_ms = run->end.duration_ms;
     if (run->end.outcome == IRX_JOB_DONE && run->manual.tick > 0) {
-        irx__history_repair(&job->record, run->manual.tick, run->end.duration_ms);
+        irx__manual_run done = {.tick = run->manual.tick,
+                                .at_ms = run->manual.at_ms,
+                                .duration_ms = run->end.duration_ms};
+        irx__tick_set_runner(done.runner, ticks->facts.label);
+        irx__history_repair(&job->record, &done);
     }
     if (run->end.outcome == IRX_JOB_INTERRUPTED) {
         irx__report_manual_interrupted(ticks, job);

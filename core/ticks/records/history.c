@@ -126,18 +126,30 @@ bool irx__history_end_earlier(irx__tick_record *record, irx__past_run ended, boo
     return is_news;
 }
 
+bool irx__has_recovered(const irx__tick_record *record)
+{
+    const irx__failure *failure = record->failure;
+    const irx__manual_run *manual = &record->manual;
+    return irx__last_success(record) >= failure->tick ||
+           (record->outcome == IRX_JOB_DONE && record->at_ms > failure->at_ms) ||
+           (manual->outcome == IRX_JOB_DONE && manual->tick == 0 && manual->at_ms > failure->at_ms);
+}
+
 static bool is_undone(irx_job_outcome outcome)
 {
     return outcome == IRX_JOB_FAILED || outcome == IRX_JOB_INTERRUPTED;
 }
 
-void irx__history_repair(irx__tick_record *record, int64_t tick, int64_t duration_ms)
+void irx__history_repair(irx__tick_record *record, const irx__manual_run *manual)
 {
+    const int64_t tick = manual->tick, duration_ms = manual->duration_ms;
     if (tick == record->tick) {
         if (is_undone(record->outcome)) {
             record->outcome = IRX_JOB_DONE;
             record->duration_ms = duration_ms;
-            record->attempts = (irx__attempts){0};
+            record->at_ms = manual->at_ms;
+            memcpy(record->runner, manual->runner, sizeof record->runner);
+            record->attempts = (irx__attempts){.is_made_up = true};
         }
         return;
     }

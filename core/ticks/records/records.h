@@ -72,7 +72,9 @@ irx__past_run irx__past_run_of(int64_t tick, int64_t duration_ms, irx_job_outcom
  * False: the record does not await it. */
 bool irx__history_end_earlier(irx__tick_record *record, irx__past_run ended, bool is_finished);
 /* A manual run of this tick is done. That is the tick's success, if its last attempt was none. */
-void irx__history_repair(irx__tick_record *record, int64_t tick, int64_t duration_ms);
+void irx__history_repair(irx__tick_record *record, const irx__manual_run *manual);
+/* Whether a run has been done since the record's failure, which must exist. */
+bool irx__has_recovered(const irx__tick_record *record);
 
 /* ---- past_runs.c: those runs as text --------------------------------------------------------- */
 

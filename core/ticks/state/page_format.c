@@ -13,6 +13,8 @@
 /* What is printed of a record. Each form also lacks what the ones before it lack. */
 typedef enum form {
     WHOLE,
+    FEW_OLD_FAILURES, /* an old failure is one from which its job has recovered */
+    WITHOUT_OLD_FAILURES,
     FEW_RUNS,
     WITHOUT_RUNS,
     SHORT_MESSAGE,
@@ -22,7 +24,7 @@ typedef enum form {
     WITHOUT_SUCCESS
 } form;
 
-enum { FEW_PAST_RUNS = 4, SHORT_MESSAGE_MAX = 40 };
+enum { FEW_PAST_RUNS = 4, OLD_FAILURES_KEPT = 4, SHORT_MESSAGE_MAX = 40 };
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
@@ -114,6 +116,7 @@ static irx__attempts attempts_of(yyjson_val *object)
         .is_exempt = yyjson_is_true(yyjson_obj_get(object, "exempt")),
         .is_unstarted = yyjson_is_true(yyjson_obj_get(object, "unstarted")),
         .is_last = yyjson_is_true(yyjson_obj_get(object, "last")),
+        .is_made_up = yyjson_is_true(yyjson_obj_get(object, "madeUp")),
     };
 }
 
@@ -322,6 +325,7 @@ static bool add_attempts(yyjson_mut_doc *document, yyjson_mut_val *to,
            (!attempts->is_exempt || yyjson_mut_obj_add_true(document, to, "exempt")) &&
            (!attempts->is_unstarted || yyjson_mut_obj_add_true(document, to, "unstarted")) &&
            (!attempts->is_last || yyjson_mut_obj_add_true(document, to, "last")) &&
+           (!attempts->is_made_up || yyjson_mut_obj_add_true(document, to, "madeUp")) &&
            (record->abort_mark == 0 ||
             yyjson_mut_obj_add_int(document, to, "abort", record->abort_mark));
 }
@@ -375,15 +379,14 @@ static bool add_history(yyjson_mut_doc *document, yyjson_mut_val *to,
     bool ok = success == IRX__NO_TICK || is_implied || how == WITHOUT_SUCCESS ||
               yyjson_mut_obj_add_int(document, to, "ok", success);
     if (record->past_count > 0 && how < WITHOUT_RUNS && !is_brief) {
-        ok =
-            ok && add_runs(document, to, record, how == WHOLE ? record->past_count : FEW_PAST_RUNS);
+        ok = ok &&
+             add_runs(document, to, record, how < FEW_RUNS ? record->past_count : FEW_PAST_RUNS);
     }
     if (record->misses.count > 0 && how < TIGHT) {
         ok = ok && yyjson_mut_obj_add_int(document, to, "misses", record->misses.count) &&
              (how >= WITHOUT_RUNS || add_gaps(document, to, record->misses.gaps));
     }
-    return ok && (!record->failure || how >= WITHOUT_FAILURE ||
-                  add_failure(document, to, record->failure, how));
+    return ok;
 }
 
 static bool add_record(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__tick_record *record,
@@ -445,16 +448,44 @@ static bool add_record(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__
                   yyjson_mut_obj_add_str(document, to, "runner", record->runner));
 }
 
+static bool has_old_failure(const irx__job *job)
+{
+    return job->record.failure && irx__has_recovered(&job->record);
+}
+
+/* The time after which this form keeps old failures. */
+static int64_t old_failures_after(const irx__page *page, form how)
+{
+    if (how != FEW_OLD_FAILURES) {
+        return how == WHOLE ? -1 : INT64_MAX;
+    }
+    int64_t newest[OLD_FAILURES_KEPT + 1] = {0};
+    for (const irx__job *job = page->jobs.first; job; job = job->next) {
+        int64_t at_ms = has_old_failure(job) ? job->record.failure->at_ms : 0;
+        for (size_t i = 0; i <= OLD_FAILURES_KEPT; i++) {
+            const int64_t other_ms = newest[i];
+            newest[i] = at_ms > other_ms ? at_ms : other_ms;
+            at_ms = at_ms > other_ms ? other_ms : at_ms;
+        }
+    }
+    return newest[OLD_FAILURES_KEPT];
+}
+
 static char *print(const irx__page *page, form how, size_t *length)
 {
     yyjson_mut_doc *document = yyjson_mut_doc_new(NULL);
     yyjson_mut_val *root = yyjson_mut_obj(document);
     yyjson_mut_doc_set_root(document, root);
+    const int64_t old_after_ms = old_failures_after(page, how);
     bool ok = root;
     for (const irx__job *job = page->jobs.first; ok && job; job = job->next) {
         if (!job->is_reset) {
             yyjson_mut_val *to = yyjson_mut_obj_add_obj(document, root, job->name);
+            const irx__failure *failure = job->record.failure;
+            const bool shows_failure = failure && how < WITHOUT_FAILURE &&
+                                       (failure->at_ms > old_after_ms || !has_old_failure(job));
             ok = to && add_record(document, to, &job->record, how) &&
+                 (!shows_failure || add_failure(document, to, failure, how)) &&
                  (how == WITHOUT_SUCCESS || add_attempts(document, to, &job->record));
         }
     }
@@ -479,7 +510,7 @@ char *irx__page_print(const irx__ticks *ticks, irx__page *page, size_t *length)
 {
     char *text = print(page, WHOLE, length);
     page->is_tight = false;
-    for (form how = FEW_RUNS; text && *length > ticks->page_bytes && how <= WITHOUT_SUCCESS;
+    for (form how = WHOLE + 1; text && *length > ticks->page_bytes && how <= WITHOUT_SUCCESS;
          how++) {
         free(text);
         text = print(page, how, length);

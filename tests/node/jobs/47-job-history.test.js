@@ -33,8 +33,10 @@ sideBySide((place) => {
     assert.deepEqual(await second.runOnce('job', 3, since), { value: 1 });
     await until(async () => (await recordOf(second)).lastSuccess === 3);
     const { lastFailure, recent } = await recordOf(second);
+    assert.ok(Math.abs(Date.now() - lastFailure.at) < 60_000);
     assert.deepEqual(lastFailure, {
       tick: 2,
+      at: lastFailure.at,
       runner: 'web-1',
       name: 'RangeError',
       message: 'no room at s3://***@bucket/a?token=***',
@@ -61,6 +63,18 @@ it('whatever is thrown ends the run, and is stored as a bounded text', async (t)
   ];
   for (const [tick, [error, message]] of cases.entries())
     assert.equal((await failureOf(election, tick, error)).message, message);
+});
+
+it('a failed tick has the time of its next attempt, until it is aborted', async (t) => {
+  const election = await inMemory(t);
+  const options = { attempts: 2, retryDelay: 60_000 };
+  const ended = election.runOnce('job', 1, assert.fail, options).catch(() => {});
+  await until(async () => (await recordOf(election))?.retryAt);
+  const { retryAt, lastFailure } = await recordOf(election);
+  assert.equal(retryAt, lastFailure.at + 60_000);
+  await election.abortJob('job');
+  assert.equal((await recordOf(election)).retryAt, null);
+  await ended;
 });
 
 it('an error without a name of its own is stored under its class', async (t) => {

@@ -27,6 +27,7 @@ def test_a_successor_has_the_last_success_and_the_failure(name, shared_redis, st
         second.pause_job("export")
         (record,) = second.jobs()
     assert record.last_failure == JobFailure(2, "web-1", "OSError", "quota??" if stores else None)
+    assert (record.last_failure.at > 10**12, record.retry_at) == (True, None)
     shown = json.loads(json.dumps(record._asdict()))
     assert repr(type(record)(**shown)) == repr(record)
     assert (shown["paused"], shown["last_failure"]["name"]) == (True, "OSError")

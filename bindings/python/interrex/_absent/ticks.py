@@ -55,6 +55,7 @@ def _new_record(job: str) -> dict[str, Any]:
         **known,
         **history,
         "since": _wall_ms(),
+        "retryAt": None,
         "unscheduled": False,
     }
 
@@ -161,6 +162,7 @@ class Ticks:
         elif run["outcome"] == "failed":
             record["lastFailure"] = {
                 "tick": run.get("tick", run["startedAt"]),
+                "at": _wall_ms(),
                 "runner": self._label,
                 "name": name or None,
                 "message": message or None,

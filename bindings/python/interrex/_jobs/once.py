@@ -53,6 +53,7 @@ def _record_of(row: dict[str, Any]) -> JobRecord:
         duration=_duration_of(row),
     )
     record.skipped_tick, record.skips = row["skippedTick"], row["skips"]
+    record.retry_at = row["retryAt"]
     record.misses = row["misses"]
     record.unscheduled = row["unscheduled"]
     record.paused, record.paused_until = row["paused"], row["pausedUntil"]

@@ -334,7 +334,7 @@ RULES = [
             "bindings/python/interrex/_jobs/awaited_thread.py",  # polls a thread of the application
             "bindings/python/interrex/_jobs/period_*.py",
             "bindings/python/interrex/_jobs/once.py",
-            "bindings/python/interrex/_once.py",  # a job's record, with the time of its next attempt
+            "bindings/python/interrex/_once.py",  # a job's record has `retry_at`
             "bindings/python/interrex/_jobs/options.py",
             "bindings/python/interrex/_jobs/methods.py",
             "bindings/python/interrex/_native/once.c",

@@ -58,10 +58,14 @@ bool irx__json_valid(const void *bytes, size_t length)
 
 /* ---- writing --------------------------------------------------------------------------------- */
 
-/* Writes one well-formed character of a text. JSON allows U+007F to U+009F as they are, but terminals obey them. */
+/* Writes one well-formed character of a text. JSON allows U+007F to U+009F as they are, but terminals obey them,
+ * and bidirectional controls too. */
 static void put_character(FILE *to, const unsigned char *at, size_t length)
 {
-    if (irx__printable_length(at, at + length) == 0) {
+    const unsigned bidi = irx__bidi_control(at, at + length);
+    if (bidi != 0) {
+        fprintf(to, "\\u%04x", bidi);
+    } else if (irx__printable_length(at, at + length) == 0) {
         fprintf(to, "\\u%04x", at[length - 1]);
     } else {
         fwrite(at, 1, length, to);

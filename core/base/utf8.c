@@ -32,6 +32,15 @@ size_t irx__printable_length(const unsigned char *at, const unsigned char *end)
     return control ? 0 : length;
 }
 
+unsigned irx__bidi_control(const unsigned char *at, const unsigned char *end)
+{
+    if (at[0] != 0xe2 || irx__utf8_length(at, end) == 0) {
+        return 0;
+    }
+    const unsigned code = 0x2000U | (at[1] & 0x3fU) << 6 | (at[2] & 0x3fU);
+    return (code >= 0x202a && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069) ? code : 0;
+}
+
 bool irx__is_printable(const char *text, size_t length)
 {
     const unsigned char *at = (const unsigned char *)text, *end = at + length;

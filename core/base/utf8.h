@@ -11,6 +11,11 @@ size_t irx__utf8_length(const unsigned char *at, const unsigned char *end);
 /* The same, but 0 for a control character too (U+0000 to U+001F, U+007F to U+009F). */
 size_t irx__printable_length(const unsigned char *at, const unsigned char *end);
 
+/* The code point at `at` if it is an embedding, override or isolate, which can reorder the text after it;
+ * else 0. Each has IRX__BIDI_LENGTH bytes. The marks act like letters, and right-to-left names need them. */
+enum { IRX__BIDI_LENGTH = 3 };
+unsigned irx__bidi_control(const unsigned char *at, const unsigned char *end);
+
 /* Whether all of it is well-formed, and free of control characters. */
 bool irx__is_printable(const char *text, size_t length);
 

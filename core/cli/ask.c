@@ -82,8 +82,8 @@ static int await_change(irx_election *election, const irx_leader *before, irx_id
         irx_election_status(election, &status);
         vacant = irx_id_none(status.leader.session);
         if (!vacant && status.leader.term != before->term) {
-            printf("%s leads, term %llu\n", status.leader.label,
-                   (unsigned long long)status.leader.term);
+            cli_print(stdout, "%s leads, term %llu\n", status.leader.label,
+                      (unsigned long long)status.leader.term);
             return CLI_DONE;
         }
     }
@@ -115,7 +115,7 @@ static int ask_leader(cli_arguments *arguments, const char *successor)
         cli_say("%s is an observer and cannot lead", to.label);
         exit_status = CLI_NOT_SO;
     } else if (successor && irx_id_equal(to.session, status.leader.session)) {
-        printf("%s is already the leader\n", to.label);
+        cli_print(stdout, "%s is already the leader\n", to.label);
     } else {
         int failed = irx_election_ask_to_yield(election, to.session, &ticket);
         exit_status = failed ? refuse(failed) : await_settled(election, ticket);

@@ -224,14 +224,14 @@ static void print_list(FILE *to, const irx__problems *list, const char *election
             fputc('\n', to);
             continue;
         }
-        fprintf(to, "%s: %s", irx__problem_kind_text(problem->kind), problem->name);
+        cli_print(to, "%s: %s", irx__problem_kind_text(problem->kind), problem->name);
         if (election && strcmp(election, problem->name) != 0) {
-            fprintf(to, " in %s", election);
+            cli_print(to, " in %s", election);
         }
         if (problem->kind < IRX__REMOVED_FEED) {
-            fprintf(to, ", since %s", irx__tick_text(problem->since_ms / 1000 * 1000, since));
+            cli_print(to, ", since %s", irx__tick_text(problem->since_ms / 1000 * 1000, since));
         }
-        fprintf(to, "\n  %s\n  %s\n", problem->message, problem->remedy);
+        cli_print(to, "\n  %s\n  %s\n", problem->message, problem->remedy);
     }
 }
 

@@ -149,6 +149,8 @@ bool cli_entry_at(size_t index, cli_entry *entry);
 
 /* say.c. One line on the standard error, never waiting for its reader. */
 void cli_say(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* As fprintf, but with bidirectional controls written as in JSON. All text that has a name in it goes through this. */
+void cli_print(FILE *to, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Writes somebody else's bytes to the standard output, with '?' for control characters. */
 void cli_print_foreign(const void *bytes, size_t length, bool keep_lines);
 /* A misplaced argument, which may be a URL, without its credentials. Valid until the next call. */

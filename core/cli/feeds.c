@@ -37,7 +37,7 @@ typedef struct feed {
 static void begin_field(const char *title)
 {
     if (irx__terminal_is_present()) {
-        printf("\n  %-15s", title);
+        cli_print(stdout, "\n  %-15s", title);
     } else {
         fputc('\t', stdout);
     }
@@ -56,12 +56,12 @@ static void print_details(const feed *f)
     const int64_t lag_ms = irx__feed_lag_ms(report, &f->owner);
     begin_field("lag");
     if (lag_ms >= 0) {
-        printf("%.1fs", (double)lag_ms / 1e3);
+        cli_print(stdout, "%.1fs", (double)lag_ms / 1e3);
     } else {
         fputc('-', stdout);
     }
     begin_field("events");
-    printf("%" PRId64, report->events);
+    cli_print(stdout, "%" PRId64, report->events);
     if (report->is_failing && report->cause) {
         begin_field("failed at");
         cli_print_position(&report->error_position);
@@ -80,11 +80,11 @@ static void print_feed(const listing *l, const feed *f)
     if (l->arguments->given[CLI_JSON]) {
         fputc('{', stdout);
         irx__feed_report_print(stdout, f->name, &f->owner, report);
-        printf(",\"isExact\":%s}\n", f->is_exact ? "true" : "false");
+        cli_print(stdout, ",\"isExact\":%s}\n", f->is_exact ? "true" : "false");
         return;
     }
     char at[IRX__TICK_TEXT_SIZE];
-    fputs(f->name, stdout);
+    cli_print(stdout, "%s", f->name);
     print_field("state", irx__feed_state(report, &f->owner));
     print_field("owner", irx_id_none(f->owner.session) ? "-" : f->owner.label);
     begin_field("position");

@@ -77,10 +77,10 @@ static void print_cells(const table *t, const char *const cells[6])
         char text[IRX_JOB_NAME_MAX + 1];
         snprintf(text, sizeof text, "%s", cells[i]);
         irx__make_printable(text);
-        printf("%-*s%s", t->width > 0 ? widths[i] : 0, text,
-               i == 5     ? "\n"
-               : t->width ? "  "
-                          : "\t");
+        cli_print(stdout, "%-*s%s", t->width > 0 ? widths[i] : 0, text,
+                  i == 5     ? "\n"
+                  : t->width ? "  "
+                             : "\t");
     }
 }
 
@@ -99,10 +99,10 @@ static void print_gap(const table *t, const irx__gap *gap)
 {
     char tick[IRX__TICK_TEXT_SIZE];
     if (gap->count > 0) {
-        printf("%*s  missed:       %s%" PRId64 " %s %s (%s)\n", t->width, "",
-               gap->is_estimated ? "about " : "", gap->count,
-               gap->count > 1 ? "ticks from" : "tick at", irx__tick_text(gap->first, tick),
-               irx__gap_cause_text(gap->cause));
+        cli_print(stdout, "%*s  missed:       %s%" PRId64 " %s %s (%s)\n", t->width, "",
+                  gap->is_estimated ? "about " : "", gap->count,
+                  gap->count > 1 ? "ticks from" : "tick at", irx__tick_text(gap->first, tick),
+                  irx__gap_cause_text(gap->cause));
     }
 }
 
@@ -114,20 +114,20 @@ static void print_history(const table *t, const irx__tick_record *record)
     irx__past_run runs[IRX__RUNS_KEPT];
     const size_t count = irx__recent_runs(record, runs);
     if (failures > 0 && count > 1) {
-        printf("%*s  recent runs:  ", t->width, "");
+        cli_print(stdout, "%*s  recent runs:  ", t->width, "");
         for (size_t i = count; i-- > 0;) {
             putchar(" >.FI"[runs[i].outcome]);
         }
-        printf(" (%d of %d failed or interrupted)\n", (int)failures, (int)count);
+        cli_print(stdout, " (%d of %d failed or interrupted)\n", (int)failures, (int)count);
     }
     for (size_t i = IRX__GAPS_KEPT; i-- > 0;) {
         print_gap(t, &record->misses.gaps[i]);
     }
     if (failure) {
-        char tick[IRX__TICK_TEXT_SIZE];
-        printf("%*s  last failure: %s on %s%s%s%s%s\n", t->width, "",
-               irx__tick_text(failure->tick, tick), failure->runner, failure->name[0] ? ": " : "",
-               failure->name, failure->message[0] ? ": " : "", failure->message);
+        char at[IRX__TICK_TEXT_SIZE];
+        cli_print(stdout, "%*s  last failure: %s on %s%s%s%s%s\n", t->width, "",
+                  irx__tick_text(failure->at_ms, at), failure->runner, failure->name[0] ? ": " : "",
+                  failure->name, failure->message[0] ? ": " : "", failure->message);
     }
 }
 
@@ -146,16 +146,22 @@ static void print_row(void *argument, const char *job, const irx__tick_record *r
                  until_ms > 0 ? irx__tick_text(until_ms, due) : "");
     } else if (record->is_unscheduled) {
         snprintf(next, sizeof next, "unscheduled");
+    } else if (irx__job_retry_ms(record) > 0) {
+        snprintf(next, sizeof next, "%s (retry)", irx__tick_text(irx__job_retry_ms(record), due));
     } else if (record->next > 0) {
         snprintf(next, sizeof next, "%s%s", irx__tick_text(record->next, due),
                  irx__job_overdue_ms(record) > IRX_GRACE_DEFAULT_MS ? " (overdue)" : "");
     }
-    char runner[IRX__RUNNER_MAX + 80];
+    char runner[IRX__RUNNER_MAX + 100];
     const int length =
         snprintf(runner, sizeof runner, "%s", record->runner[0] ? record->runner : "-");
     if (record->skips > 0 && ((const table *)argument)->width > 0) { /* a pipe keeps its columns */
         snprintf(runner + length, sizeof runner - (size_t)length, "  (%" PRId64 " skipped)",
                  record->skips);
+    }
+    if (record->attempts.is_made_up && ((const table *)argument)->width > 0) {
+        const size_t at = strlen(runner);
+        snprintf(runner + at, sizeof runner - at, "  (made up manually)");
     }
     if (record->misses.count > 0 && ((const table *)argument)->width > 0) {
         const size_t at = strlen(runner);

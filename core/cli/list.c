@@ -34,9 +34,10 @@ static bool is_job_ledger(const cli_names *all, const char *name)
 static void print_cells(const char *name, const char *leader, const char *term, const char *members)
 {
     if (irx__terminal_is_present()) {
-        printf("%-*s  %-*s  %-13s  %s\n", NAME_WIDTH, name, LABEL_WIDTH, leader, term, members);
+        cli_print(stdout, "%-*s  %-*s  %-13s  %s\n", NAME_WIDTH, name, LABEL_WIDTH, leader, term,
+                  members);
     } else {
-        printf("%s\t%s\t%s\t%s\n", name, leader, term, members);
+        cli_print(stdout, "%s\t%s\t%s\t%s\n", name, leader, term, members);
     }
 }
 
@@ -50,7 +51,7 @@ static void print_row(void *argument, const char *name, const irx_leader *leader
         irx__json_text(stdout, name, strlen(name));
         fputs(",\"leader\":", stdout);
         irx__state_leader(stdout, leader);
-        printf(",\"memberCount\":%zu}\n", member_count);
+        cli_print(stdout, ",\"memberCount\":%zu}\n", member_count);
         return;
     }
     const bool led = !irx_id_none(leader->session);

@@ -53,12 +53,13 @@ static void print_lock(void *argument, const char *name, const irx_leader *holde
     } else if (irx__terminal_is_present()) {
         char age[AGE_SIZE];
         if (l->held_count == 0) {
-            printf("%-*s  %-*s  %-7s  TERM\n", KEY_WIDTH, "KEY", LABEL_WIDTH, "HOLDER", "AGE");
+            cli_print(stdout, "%-*s  %-*s  %-7s  TERM\n", KEY_WIDTH, "KEY", LABEL_WIDTH, "HOLDER",
+                      "AGE");
         }
-        printf("%-*s  %-*s  %-7s  %" PRIu64 "\n", KEY_WIDTH, key, LABEL_WIDTH, holder->label,
-               age_text(note.since_ms, age), holder->term);
+        cli_print(stdout, "%-*s  %-*s  %-7s  %" PRIu64 "\n", KEY_WIDTH, key, LABEL_WIDTH,
+                  holder->label, age_text(note.since_ms, age), holder->term);
     } else { /* scripts read exactly these three fields */
-        printf("%s\t%s\t%" PRIu64 "\n", key, holder->label, holder->term);
+        cli_print(stdout, "%s\t%s\t%" PRIu64 "\n", key, holder->label, holder->term);
     }
     l->held_count++;
 }

@@ -43,7 +43,7 @@ int cli_members(cli_arguments *arguments)
         }
         const char *format = columns ? "%-*s  %-8s  %.*s  " : "%.*s\t%s\t%.*s\t";
         int width = columns ? LABEL_WIDTH : IRX_LABEL_MAX;
-        printf(format, width, members[i].label, role_of(&members[i]), SHORT_ID, id);
+        cli_print(stdout, format, width, members[i].label, role_of(&members[i]), SHORT_ID, id);
         cli_print_foreign(members[i].meta, members[i].meta_length, false);
         fputc('\n', stdout);
     }
@@ -62,14 +62,14 @@ static void tell(const cli_arguments *arguments, const irx_event *event)
     strftime(at, sizeof at, "%FT%T%z", localtime_r(&now, &local));
     bool json = arguments->given[CLI_JSON];
     if (event->kind == IRX_LEADER && json) {
-        printf("{\"time\":\"%s\",\"leader\":", at);
+        cli_print(stdout, "{\"time\":\"%s\",\"leader\":", at);
         irx__state_leader(stdout, &event->leader);
         puts("}");
     } else if (event->kind == IRX_LEADER && irx_id_none(event->leader.session)) {
-        printf("%s no leader\n", at);
+        cli_print(stdout, "%s no leader\n", at);
     } else if (event->kind == IRX_LEADER) {
-        printf("%s %s leads, term %llu\n", at, event->leader.label,
-               (unsigned long long)event->leader.term);
+        cli_print(stdout, "%s %s leads, term %llu\n", at, event->leader.label,
+                  (unsigned long long)event->leader.term);
     } else if (event->kind == IRX_ERROR || event->kind == IRX_WARNING) {
         cli_say_error(&event->error);
     } else if (event->kind == IRX_CONNECTED && event->connected) {

@@ -58,7 +58,7 @@ void cli_print_position(const irx__position *position)
     if (position->kind == IRX__POSITION_NONE) {
         fputc('-', stdout);
     } else if (position->kind == IRX__POSITION_NUMBER) {
-        printf("%" PRId64, position->number);
+        cli_print(stdout, "%" PRId64, position->number);
     } else {
         cli_print_foreign(position->text, position->length, false);
     }

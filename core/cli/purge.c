@@ -79,14 +79,15 @@ static void print_outcome(const purge *p, const char *name, const char *became,
     if (p->arguments->given[CLI_JSON]) {
         fputs("{\"name\":", stdout);
         irx__json_text(stdout, name, strlen(name));
-        printf(",\"state\":\"%s\",\"leader\":", became);
+        cli_print(stdout, ",\"state\":\"%s\",\"leader\":", became);
         irx__state_leader(stdout, leader);
         puts("}");
     } else {
         bool led = !irx_id_none(leader->session);
         snprintf(text, sizeof text, "%s", name);
         irx__make_printable(text);
-        printf("%s\t%s%s%s\n", text, became, led ? ", led by " : "", led ? leader->label : "");
+        cli_print(stdout, "%s\t%s%s%s\n", text, became, led ? ", led by " : "",
+                  led ? leader->label : "");
     }
     fflush(stdout);
 }

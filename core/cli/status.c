@@ -32,8 +32,8 @@ static void print_json(const view *v)
 {
     fputs("{\"leader\":", stdout);
     irx__state_leader(stdout, &v->status.leader);
-    printf(",\"memberCount\":%zu,\"guarantee\":\"%s\"", v->count,
-           irx_guarantee_text(v->status.guarantee));
+    cli_print(stdout, ",\"memberCount\":%zu,\"guarantee\":\"%s\"", v->count,
+              irx_guarantee_text(v->status.guarantee));
     if (v->succession.leader.term != 0) {
         fputs(",\"succession\":", stdout);
         irx__succession_print(stdout, &v->succession);
@@ -60,17 +60,17 @@ static void print_succession(const irx_succession *succession)
     const time_t since_s = (time_t)(succession->since_ms / 1000);
     struct tm local;
     strftime(since, sizeof since, "%FT%T%z", localtime_r(&since_s, &local));
-    printf("since %s, when it %s\n", since, succession->text);
+    cli_print(stdout, "since %s, when it %s\n", since, succession->text);
 }
 
 static void print_election(const view *v)
 {
     const irx_leader *leader = &v->status.leader;
     if (irx_id_none(leader->session)) {
-        printf("no leader, %zu member%s\n", v->count, plural(v->count));
+        cli_print(stdout, "no leader, %zu member%s\n", v->count, plural(v->count));
     } else {
-        printf("%s leads, term %" PRIu64 ", %zu member%s\n", leader->label, leader->term, v->count,
-               plural(v->count));
+        cli_print(stdout, "%s leads, term %" PRIu64 ", %zu member%s\n", leader->label, leader->term,
+                  v->count, plural(v->count));
     }
     if (v->succession.leader.term != 0) {
         print_succession(&v->succession);
@@ -78,7 +78,7 @@ static void print_election(const view *v)
     for (size_t i = 0; i < v->count; i++) {
         const int32_t priority = irx__state_priority(v->election, v->members[i].session);
         if (priority != 0) {
-            printf("%s\tpriority %" PRId32 "\n", v->members[i].label, priority);
+            cli_print(stdout, "%s\tpriority %" PRId32 "\n", v->members[i].label, priority);
         }
     }
 }
@@ -88,7 +88,7 @@ static void print_set(const irx__ownership *o, const irx__set *set)
     char text[IRX_NAME_MAX + 1];
     const char *separator = ": ";
     for (size_t at = 0; irx__ownership_next(o, set, &at, text); separator = ", ") {
-        printf("%s%s", separator, text);
+        cli_print(stdout, "%s%s", separator, text);
     }
     fputc('\n', stdout);
 }
@@ -96,26 +96,26 @@ static void print_set(const irx__ownership *o, const irx__set *set)
 static void print_group(const view *v)
 {
     const irx__ownership *o = &v->ownership;
-    printf("%zu partition%s, %zu member%s, %zu unowned", o->count, plural(o->count), v->count,
-           plural(v->count), irx__set_size(&o->unowned, o->count));
+    cli_print(stdout, "%zu partition%s, %zu member%s, %zu unowned", o->count, plural(o->count),
+              v->count, plural(v->count), irx__set_size(&o->unowned, o->count));
     print_set(o, &o->unowned);
     if (irx__set_size(&o->unworked, o->count) > 0) {
-        printf("%zu without work", irx__set_size(&o->unworked, o->count));
+        cli_print(stdout, "%zu without work", irx__set_size(&o->unworked, o->count));
         print_set(o, &o->unworked);
     }
     for (size_t i = 0; i < o->owner_count; i++) {
         const irx__owner *owner = &o->owners[i];
-        printf("%s\tweight %" PRIu32 "\t", owner->member->label, owner->card.weight);
-        printf("owns %zu", irx__set_size(&owner->card.leads, o->count));
+        cli_print(stdout, "%s\tweight %" PRIu32 "\t", owner->member->label, owner->card.weight);
+        cli_print(stdout, "owns %zu", irx__set_size(&owner->card.leads, o->count));
         print_set(o, &owner->card.leads);
         if (irx__set_size(&owner->card.declines, o->count) > 0) {
-            printf("%s\tfailed at %zu", owner->member->label,
-                   irx__set_size(&owner->card.declines, o->count));
+            cli_print(stdout, "%s\tfailed at %zu", owner->member->label,
+                      irx__set_size(&owner->card.declines, o->count));
             print_set(o, &owner->card.declines);
         }
         if (owner->card.keys.are_known) {
-            printf("%s\tkeys: %" PRIu32 " running, %" PRIu32 " failing\n", owner->member->label,
-                   owner->card.keys.running, owner->card.keys.failing);
+            cli_print(stdout, "%s\tkeys: %" PRIu32 " running, %" PRIu32 " failing\n",
+                      owner->member->label, owner->card.keys.running, owner->card.keys.failing);
         }
     }
     if (irx_id_none(v->status.leader.session)) {
@@ -130,7 +130,7 @@ static void print_owner_json(const irx__ownership *o, size_t partition,
     if (o->names) {
         irx__json_text(stdout, o->names[partition], strlen(o->names[partition]));
     } else {
-        printf("%zu", partition);
+        cli_print(stdout, "%zu", partition);
     }
     if (!owner) {
         puts(",\"owner\":null}");
@@ -138,7 +138,7 @@ static void print_owner_json(const irx__ownership *o, size_t partition,
     }
     char id[33];
     irx_id_print(owner->session, id);
-    printf(",\"owner\":{\"id\":\"%s\",\"label\":", id);
+    cli_print(stdout, ",\"owner\":{\"id\":\"%s\",\"label\":", id);
     irx__json_text(stdout, owner->label, strlen(owner->label));
     puts("}}");
 }
@@ -163,8 +163,8 @@ static int print_owner(const view *v, const char *key, bool as_json)
     if (as_json) {
         print_owner_json(o, partition, owner);
     } else {
-        printf("%s owns the key, in partition %s\n", owner ? owner->label : "no member",
-               o->names ? o->names[partition] : number);
+        cli_print(stdout, "%s owns the key, in partition %s\n", owner ? owner->label : "no member",
+                  o->names ? o->names[partition] : number);
     }
     const int status = owner ? CLI_DONE : CLI_NOT_SO;
     irx_members_free(owner);

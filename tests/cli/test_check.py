@@ -1,22 +1,26 @@
 """`interrex check`, `problems()`, the metric and the command's page give one answer."""
 
+import asyncio
 import contextlib
 import dataclasses
 import json
 import os
+import re
 import subprocess
+import time
 
 import pytest
 from private_servers import LIMIT, eventually, free_port
 
-from interrex import Election, InterrexError, Partitions
+from interrex import Election, InterrexError, Partitions, status
 from interrex._jobs import methods
 from interrex.metrics import Collector
 
 from .command import PROGRAM, Place, clean_environment
+from .test_foreign_input import on_terminal
 from .test_http import sidecar, states
 
-JOB = "it's $HOME; *"
+JOB = "it's $HOME; *\u202e"
 STOPPED = {"feed": 1, "isFailing": True, "isStopped": True}
 
 
@@ -59,6 +63,62 @@ def test_all_agree_on_a_failed_job_until_it_is_paused_or_done(redis):
         assert leader.problems() != []
         leader.run_once(JOB, 2, lambda _: None)
         eventually(lambda: check(redis.url) == [])
+
+
+def test_the_page_of_a_member_without_jobs_has_their_problems(redis):
+    bodies = []
+
+    async def send(message):
+        bodies.append(message.get("body", b""))
+        if b'"job-failed"' in bodies[-1]:
+            raise EOFError
+
+    with member(redis.url) as leader, Election("x", url=redis.url, candidate=False) as observer:
+        fail_once(leader, JOB)
+        scope = {"type": "http", "method": "GET", "headers": [(b"accept", b"text/event-stream")]}
+        with pytest.raises(EOFError):
+            asyncio.run(status.page(observer)(scope, None, send))
+
+
+def test_a_job_that_waits_for_its_retry_shows_when(redis):
+    with member(redis.url) as leader:
+        leader.every("export", 0.2, lambda _: 1 / 0, attempts=2, retry_delay=600)
+        eventually(lambda: any(job.retry_at for job in leader.jobs()))
+        (job,) = leader.jobs()
+        eventually(lambda: " (retry)" in Place(redis.url).ask("jobs").stdout)
+        shown = on_terminal(Place(redis.url).command("jobs"))
+    retry, failure = (
+        time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(ms // 1000))
+        for ms in (job.retry_at, job.last_failure.at)
+    )
+    assert re.search(rf"{retry}\S* \(retry\).*last failure: {failure}", shown, re.DOTALL)
+
+
+@pytest.mark.parametrize(
+    ("profile", "outage", "continues"),
+    [("wide", 0, False), ("steady", 5, False), ("steady", 0, True)],
+)
+def test_after_a_restart_a_standby_shows_only_a_leader_that_continues(
+    redis, profile, outage, continues
+):
+    def shown():
+        state = json.loads(standby._handle.state())
+        return state["leader"], [row for row in state["members"] if row["role"] == "leader"]
+
+    options = {"url": redis.url, "profile": profile, "timeout": 4, "links": "off"}
+    with Election("x", **options) as leader, Election("x", candidate=False, **options) as standby:
+        eventually(lambda: leader.is_leader() and shown()[0])
+        redis.call("SAVE")
+        redis.kill()
+        eventually(lambda: not standby.connected)
+        time.sleep(outage)
+        redis.restart()
+        eventually(lambda: standby.connected and leader.connected)
+        time.sleep(1)
+        assert (leader.is_leader(), any(shown())) == (continues, continues)
+        assert " leads" not in Place(redis.url).ask("status").stdout or leader.is_leader()
+        assert check(redis.url) == []
+        eventually(lambda: leader.is_leader() and shown()[0])
 
 
 def test_the_pasted_remedy_runs_the_failed_tick(redis):

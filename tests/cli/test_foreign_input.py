@@ -83,6 +83,22 @@ def test_text_of_members_does_not_control_the_terminal(redis):
         assert json.loads(place.ask("value").stdout) == HOSTILE
 
 
+def test_no_name_reorders_the_text_around_it(redis):
+    place, name = Place(redis.url), "שלום\u202ez"
+    with Election("x", url=redis.url, heartbeat=0.2, label=name, meta=name) as leader:
+        eventually(leader.is_leader)
+        with pytest.raises(ZeroDivisionError):
+            leader.run_once(name, 1, lambda _: 1 / 0)
+        eventually(lambda: "failed" in place.ask("jobs").stdout)
+        for words in (["status"], ["jobs"], ["members"], ["check"], ["jobs", "--reset", name * 2]):
+            asked = place.ask(*words)
+            shown = asked.stdout + asked.stderr
+            assert ("שלום\\u202ez" in shown, "\u202e" in shown) == (True, False), words
+        assert "\u202e" not in on_terminal(place.command("jobs"))
+        listed = place.ask("jobs", "--json").stdout
+        assert ("\u202e" in listed, json.loads(listed)["job"]) == (False, name)
+
+
 def test_a_forged_label_of_the_leader_reaches_no_log(redis):
     assert Place(redis.url).ask("run", "--", "true").returncode == 0
     redis.call("HSET", "interrex:{x}", "session", "f" * 32, "label", HOSTILE, "hold", "60000000")

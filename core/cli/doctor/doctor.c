@@ -18,7 +18,7 @@ enum { FOUND_MAX = 1024, CHECK_WIDTH = 12, COLUMN = 7 + 2 + CHECK_WIDTH + 2 };
 
 static void print_json(const char *check, const char *state, const char *found, const char *mend)
 {
-    printf("{\"check\":\"%s\",\"state\":\"%s\",\"found\":", check, state);
+    cli_print(stdout, "{\"check\":\"%s\",\"state\":\"%s\",\"found\":", check, state);
     irx__json_text(stdout, found, strlen(found));
     fputs(",\"mend\":", stdout);
     if (mend[0]) {
@@ -55,11 +55,11 @@ void doctor_tell(doctor *d, const char *check, doctor_state state, const char *m
     if (d->json) {
         print_json(check, names[state], found, remedy);
     } else {
-        printf("%s%-7s%s  %-*s  ", d->colours ? colours[state] : "", names[state],
-               d->colours ? "\033[0m" : "", CHECK_WIDTH, check);
+        cli_print(stdout, "%s%-7s%s  %-*s  ", d->colours ? colours[state] : "", names[state],
+                  d->colours ? "\033[0m" : "", CHECK_WIDTH, check);
         cli_wrap(stdout, found, COLUMN, d->width);
         if (remedy[0]) {
-            printf("%*s> ", COLUMN, "");
+            cli_print(stdout, "%*s> ", COLUMN, "");
             cli_wrap(stdout, remedy, COLUMN + 2, d->width);
         }
     }

@@ -2,6 +2,7 @@
  * may be interpreted by the shell. */
 #include "features/problems/remedy.h"
 
+#include "base/utf8.h"
 #include "base/written.h"
 
 #include <string.h>
@@ -15,8 +16,13 @@ static void put_word(FILE *to, const char *word)
         return;
     }
     fputs(" '", to);
+    const unsigned char *end = (const unsigned char *)word + strlen(word);
     for (; *word; word++) {
-        if (*word == '\'') {
+        const unsigned char *at = (const unsigned char *)word;
+        if (irx__bidi_control(at, end) != 0) { /* the command must read as it runs */
+            fprintf(to, "'\"$(printf '\\%o\\%o\\%o')\"'", at[0], at[1], at[2]);
+            word += IRX__BIDI_LENGTH - 1;
+        } else if (*word == '\'') {
             fputs("'\"'\"'", to);
         } else {
             fputc(*word, to);

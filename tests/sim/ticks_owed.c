@@ -31,6 +31,7 @@ typedef struct row {
 #define FAILED "'rule':'r'," RAN(8000, 9000, failed)
 #define CURRENT "'rule':'r'," RAN(10000, 11000, done)
 #define OLD "'rule':'r'," RAN(6000, 7000, running)
+#define RESPELLED(tick, next, outcome) "'rule':'R'," RAN(tick, next, outcome)
 #define QUEUED(tick) ",'queuedUntil':20000,'queued':" #tick
 
 /* clang-format off */
@@ -84,6 +85,26 @@ static const row rows[] = {
     {"after a downtime, only the latest tick runs", 0, 0, DONE, ALONE("10")},
     {"the ticks of another schedule do not", WAIT | CATCH_UP, 0,
      "'rule':'hourly'," RAN(8000, 9000, done), SUCCEEDS("")},
+
+    {"a respelled schedule catches up, once", CATCH_UP, 100, RESPELLED(9000, 10000, done),
+     {{START, SELF, "10"}, {10600, OTHER, ""}, {10700, SELF, ""}, {11000, SAME, "11"}}},
+    {"a respelled schedule makes up a tick within grace", 0, 500, RESPELLED(9000, 10000, done),
+     ALONE("10")},
+    {"a respelled schedule leaves one beyond grace", 0, 499, RESPELLED(9000, 10000, done), ALONE("")},
+    {"a respelled schedule catches up on a successor", CATCH_UP, 100, RESPELLED(9000, 10000, done),
+     {{START, OTHER, ""}, {10900, SELF, "10"}}},
+    {"a respelled schedule catches up after the retry", WAIT | RETRY | CATCH_UP, 100,
+     RESPELLED(9000, 10000, interrupted), ALONE("9 10")},
+    {"a respelled schedule repeats no tick", CATCH_UP, 0, RESPELLED(10000, 11000, done), ALONE("")},
+    {"a respelled schedule repeats none that is still named as next", CATCH_UP, 0,
+     RESPELLED(10000, 10000, done), ALONE("")},
+    {"a respelled schedule runs no skipped tick", CATCH_UP, 0,
+     RESPELLED(9000, 10000, done) ",'skipped':10000", ALONE("")},
+    {"a respelled schedule runs no paused tick", CATCH_UP, 0,
+     RESPELLED(9000, 10000, done) ",'paused':9500", ALONE("")},
+    {"a schedule that was moved earlier has nothing to catch up", WAIT | CATCH_UP, 0,
+     RESPELLED(9200, 10200, done), ALONE("")},
+    {"nor has one that was moved later", WAIT | CATCH_UP, 0, RESPELLED(8800, 9800, done), ALONE("")},
 
     {"retry repeats a run whose runner has died", RETRY, 0, RUNNING, ALONE("8 10")},
     {"retry repeats an interrupted run", RETRY, 0, CUT, ALONE("8 10")},

@@ -28,6 +28,19 @@ bool irx__tick_same_schedule(const irx__occurrence *due, const irx__tick_record 
     return !due->schedule || (record->schedule && strcmp(due->schedule, record->schedule) == 0);
 }
 
+/* A brief record cannot show that the tick has since started under the other schedule. */
+bool irx__tick_carries_over(const irx__tick_record *record, int64_t tick)
+{
+    return record->schedule && !record->is_brief && record->next > 0 && record->next == tick &&
+           IRX__RULE(TICK_CARRIES_OVER);
+}
+
+bool irx__tick_continues(const irx__occurrence *due, const irx__tick_record *record)
+{
+    return irx__tick_same_schedule(due, record) ||
+           (due->next > 0 && irx__tick_carries_over(record, due->tick));
+}
+
 bool irx__tick_is_ahead(const irx__occurrence *due, const irx__tick_record *record, int64_t wall_ms)
 {
     const int64_t horizon = wall_ms + IRX__AHEAD_MS;

@@ -91,7 +91,7 @@ void irx__report_before_write(irx__ticks *ticks, irx__job *job, const irx__occur
     const irx__tick_record *record = &job->record;
     const int64_t last_missed = due->tick - (gives_up ? 0 : 1);
     char text[IRX__TICK_TEXT_SIZE], what[IRX_ERROR_TEXT_MAX];
-    if (!irx__tick_same_schedule(due, record)) {
+    if (!irx__tick_continues(due, record)) {
         return;
     }
     if (irx__tick_is_ahead(due, record, ticks->facts.wall_ms)) {

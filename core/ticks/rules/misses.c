@@ -85,8 +85,10 @@ irx__miss_verdict irx__misses_judge(const irx__ticks *ticks, const irx__job *job
     if (IRX__LEFT_OUT(TICK_GAP)) {
         return missed;
     }
-    if (!irx__tick_same_schedule(due, record)) {
-        if (job->plan.schedule && irx__ticks_queue_up(&job->plan.schedule->options)) {
+    if (!irx__tick_continues(due, record)) {
+        const irx__schedule *schedule = job->plan.schedule;
+        if (schedule && irx__ticks_queue_up(&schedule->options) &&
+            !irx__tick_carries_over(record, schedule->latest.tick)) {
             missed.gaps[0] = replaced_gap(record, ticks->facts.wall_ms);
         }
         return missed;

@@ -21,12 +21,24 @@ static bool has_schedule(const irx__tick_record *record, const irx__owed_terms *
     return record->schedule && strcmp(record->schedule, terms->schedule) == 0;
 }
 
-/* No earlier tick is open. A new or changed schedule begins when it is declared. */
+static bool carries_over(const irx__tick_record *record, const irx__owed_terms *terms)
+{
+    return terms->has_calendar && irx__tick_carries_over(record, terms->latest);
+}
+
+static bool continues(const irx__tick_record *record, const irx__owed_terms *terms)
+{
+    return has_schedule(record, terms) || carries_over(record, terms);
+}
+
+/* No earlier tick is open. A new or changed schedule begins when it is declared, or with a tick that carries over. */
 static int64_t position_of(const irx__tick_record *record, const irx__owed_terms *terms)
 {
     const int64_t last = irx__tick_last(record);
     if (!has_schedule(record, terms)) {
-        return terms->first > 0 ? later(terms->first, last + 1) : INT64_MAX;
+        const int64_t first =
+            carries_over(record, terms) ? earlier(terms->first, terms->latest) : terms->first;
+        return first > 0 ? later(first, last + 1) : INT64_MAX;
     }
     if (record->next > 0) {
         return record->next;
@@ -67,7 +79,7 @@ static int64_t oldest_owed(const irx__tick_record *record, const irx__owed_terms
     if (terms->waits && IRX__RULE(TICK_OWED_WAITING)) {
         /* A leader that is stopping no longer renews that note. */
         const int64_t noted_at = IRX__RULE(TICK_DRAIN_QUEUED) ? now - terms->drained_ms : now;
-        const int64_t queued = has_schedule(record, terms) ? irx__queued_tick(record, noted_at) : 0;
+        const int64_t queued = continues(record, terms) ? irx__queued_tick(record, noted_at) : 0;
         return queued > 0 ? earlier(queued, in_grace) : in_grace;
     }
     /* A job that blocks its leader for longer than its period would build up a backlog. */
@@ -79,7 +91,7 @@ static int64_t oldest_owed(const irx__tick_record *record, const irx__owed_terms
 irx_owed irx__owed(const irx__tick_record *record, const irx__owed_terms *terms,
                    int64_t asked_until)
 {
-    const bool is_recorded = has_schedule(record, terms);
+    const bool is_recorded = continues(record, terms);
     const int64_t position = later(position_of(record, terms), asked_until);
     /* A late timer is about to ask for its tick, and grace counts from a request. */
     const bool is_unasked =

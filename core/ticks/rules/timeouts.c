@@ -50,7 +50,7 @@ static bool is_made_up(const irx__ticks *ticks, const irx__run *run)
 {
     const irx__job *job = run->call.job;
     return run->options.catches_up && irx__run_is_due(run) && run->due.schedule && job->page &&
-           irx__tick_same_schedule(&run->due, &job->record) && ticks->facts.wall_ms < run->due.next;
+           irx__tick_continues(&run->due, &job->record) && ticks->facts.wall_ms < run->due.next;
 }
 
 bool irx__timeout_fails_run(irx__ticks *ticks, const irx__run *run, irx_error *error)

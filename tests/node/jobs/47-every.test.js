@@ -68,6 +68,29 @@ it('makes up a tick from before its start only with catchUp', async (t) => {
   assert.deepEqual(ran, [['eager', next]]);
 });
 
+it('makes up or reports the tick of a downtime if a changed schedule has it too', async (t) => {
+  const name = freshName();
+  const [ran, warnings] = [[], []];
+  const next = Math.floor(Date.now() / YEAR) * YEAR;
+  const election = member(t, name).on('warning', ({ message }) => warnings.push(message));
+  await election.start();
+  const jobs = { moved: next + 1, plain: next, eager: next, failed: next };
+  for (const [job, due] of Object.entries(jobs)) {
+    const earlier = { next: due, [Symbol.for('interrex.scheduler')]: { schedule: 'yearly' } };
+    const work = () => assert.notEqual(job, 'failed');
+    await election.runOnce(job, due - YEAR, work, earlier).catch(() => {});
+    election.every(job, YEAR, ({ tick }) => ran.push([job, tick]), { retry: job !== 'plain' });
+  }
+  await until(async () => (await election.jobs()).every((job) => job.next === next + YEAR));
+  await until(() => ran.length > 1 && warnings.some((text) => /"plain".*missed/.test(text)));
+  assert.deepEqual(ran.sort(), [
+    ['eager', next],
+    ['failed', next],
+  ]);
+  const missed = (await election.jobs()).filter((job) => job.misses > 0).map(({ job }) => job);
+  assert.deepEqual(missed, ['plain']);
+});
+
 for (const period of [100, YEAR])
   it(`retries a run from several periods before it joined (its period: ${period})`, async (t) => {
     const name = freshName();

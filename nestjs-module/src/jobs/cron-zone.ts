@@ -12,7 +12,6 @@ export function zoneProblems(cronTime: unknown, { timeZone, utcOffset }: JobOpti
   if (!attempt(() => dependsOnZone(stoppedTimer(expression).cronTime))) return [];
   return [
     `the ticks of ${shown(expression)} depend on the time zone. Add timeZone: '<zone>' with the IANA name of the zone ` +
-      "in which production runs this job, which may not be this host's. For a job that has run before, take the name " +
-      'that node -p "Intl.DateTimeFormat().resolvedOptions().timeZone" prints there: another spelling starts a new schedule',
+      "in which production runs this job, which may not be this host's",
   ];
 }

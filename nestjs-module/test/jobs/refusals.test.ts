@@ -50,7 +50,6 @@ describe('a job that needs a change', () => {
     const [heading, ...jobs] = (await refusalOf(scheduling(Billing))).split('\n@');
     assert.equal(heading, '4 jobs need a change:');
     assert.match(jobs[0]!, /name: 'Billing\.nightly'.*\n.*timeZone: .*production.*\n.*retry: true/);
-    assert.match(jobs[0]!, /node -p "Intl\.DateTimeFormat\(\)\.resolvedOptions\(\)\.timeZone"/);
     assert.match(jobs[1]!, /^LeaderInterval on Billing\.trash:\n.*name: 'Billing\.trash'.*$/);
     assert.match(jobs[2]!, /Billing\.rates:\n.*retry: true.*retry: false.*$/);
     assert.match(jobs[3]!, /Billing\.mail:\n.*remove one$/);

@@ -1,8 +1,12 @@
 'use strict';
 // Hides credentials in the text of an error. error_report.py has the same patterns.
 
-/** A password may hold a '/'. A path or query with an '@', as in a stack's `file:///app/node_modules/@nestjs`, is no login. */
-const LOGIN = /:\/\/(?:[^\s/:"?#]*:(?!\d{1,5}[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@/g;
+/**
+ * A password may hold a '/'. A path or query with an '@', as in a stack's `file:///app/node_modules/@nestjs`, is no login.
+ * A PostgreSQL role alone is no secret, and a feed's printed command needs it.
+ */
+const LOGIN =
+  /:\/\/(?!(?<=postgres(?:ql)?:\/\/)[\w.-]+@[^\s@]*(?!\S))(?:[^\s/:"?#]*:(?!\d{1,5}[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@/g;
 /** In a query or a connection string. A keyword argument in a line of source is left alone. */
 const SECRET_PARAMETER =
   /((?:[?&][\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)|(?<!\(|, )(?:password|pwd|secret))=)(?:'[^'\n]*'|"[^"\n]*"|[^\s&"']+)/gi;

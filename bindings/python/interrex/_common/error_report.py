@@ -15,7 +15,11 @@ _SUMMARY_BYTES = 190  # the ledger keeps 200, and its masking can lengthen a tex
 _HEAD_BYTES_MIN = 60
 _CUT = "...: "
 # A password may hold a '/', but a path or query with an '@' is no login.
-_LOGIN = re.compile(r'://(?:[^\s/:"?#]*:(?!\d{1,5}[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@')
+# A PostgreSQL role alone is no secret, and a feed's printed command needs it.
+_LOGIN = re.compile(
+    r"://(?!(?:(?<=postgres://)|(?<=postgresql://))[\w.-]+@[^\s@]*(?!\S))"
+    r'(?:[^\s/:"?#]*:(?!\d{1,5}[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@'
+)
 # In a query or a connection string. A keyword argument in a line of source is left alone.
 _SECRET_PARAMETER = re.compile(
     r"((?:[?&][\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)"

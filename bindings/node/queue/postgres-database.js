@@ -19,6 +19,7 @@ const texts = withTexts(
 );
 /** The SQLSTATEs of an undefined function, table and row type. */
 const UNDEFINED = ['42883', '42P01', '42704'];
+const NO_SCHEMA = '3F000';
 const DENIED = '42501';
 const SERIALIZATION_FAILURE = '40001';
 const ATTEMPTS = 10;
@@ -108,6 +109,11 @@ class Database {
       try {
         await this.#ask(fill(texts.install, { feeds: String(needs === 'feeds') }));
       } catch (/** @type {any} */ error) {
+        if (error?.code === NO_SCHEMA)
+          throw refused(
+            `BullMQ's schema "${this.#backend.schema}" is missing, or this role lacks USAGE on it, so no job was added. To create it, pass migrate: true in the queue's connection`,
+            error,
+          );
         if (error?.code !== DENIED) throw error;
         cause = error;
       }

@@ -29,11 +29,11 @@ before(async () => {
 });
 after(() => server.stop());
 
-async function setUp(t, { role = 'postgres', port = server.port } = {}) {
+async function setUp(t, { role = 'postgres', port = server.port, ...settings } = {}) {
   const name = freshName();
   const url = `postgres://postgres@127.0.0.1:${port}/postgres?schema=interrex`;
   const election = await started(t, { name, url, links: 'off', heartbeat: 300, timeout: 1500 });
-  const connection = { connectionString: server.url.replace('postgres@', `${role}@`) };
+  const connection = { connectionString: server.url.replace('postgres@', `${role}@`), ...settings };
   const queue = new Queue(name, { connection }, createPostgresBackend).on('error', () => {});
   t.after(() => queue.close());
   const warnings = [];
@@ -87,6 +87,18 @@ it('a restricted role gets its feed by following each error', async (t) => {
   await until(obey, () => `the grants suffice: ${warnings.at(-1)}`);
   await feed.seek(99);
   await hasJobs([...upTo(100), 100]);
+});
+
+it('a feed names the missing migration, and starts after it', async (t) => {
+  const { start, events, warned } = await setUp(t, { schema: 'later' });
+  events.last = 1;
+  const feed = start();
+  await warned(/schema "later" is missing.*migrate: true/);
+  const connection = { connectionString: server.url, schema: 'later', migrate: true };
+  const migrating = new Queue('migrating', { connection }, createPostgresBackend);
+  await migrating.waitUntilReady();
+  await migrating.close();
+  await until(() => feed.status().position === 1, 'the job is stored');
 });
 
 it('the command seeks, resets and unfences', async (t) => {

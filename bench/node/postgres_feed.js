@@ -4,6 +4,7 @@
 const { EventEmitter, on, once } = require('node:events');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Queue, createPostgresBackend } = require('bullmq');
+// @ts-expect-error: pg ships no type declarations
 const { Client } = require('pg');
 const { takeTurns } = require('./turns.js');
 
@@ -57,7 +58,10 @@ async function main() {
 
   async function follow() {
     await listener.query('LISTEN bullmq_jobs');
-    listener.on('notification', ({ payload }) => payload === side && events.emit('queued'));
+    listener.on(
+      'notification',
+      (/** @type {{ payload: string }} */ { payload }) => payload === side && events.emit('queued'),
+    );
     if (open)
       return open(async function* () {
         for await (const [n] of on(events, 'order')) yield { position: n, jobs: [jobOf(n)] };

@@ -27,6 +27,7 @@ export function problemsOf(member: object): api.Problem[];
 export function statusPageWith(
   member: object,
   others: () => object[],
+  details?: boolean,
 ): ReturnType<typeof statusPage>;
 export function isJobName(name: unknown): boolean;
 export const JOB_NAME_RULE: string;

@@ -260,3 +260,13 @@ void irx__url_show_within(const char *text, char *shown, size_t size)
     }
     mark_cut(&w);
 }
+
+char *irx__url_masked_copy(const char *text)
+{
+    const size_t size = text ? 3 * strlen(text) + 8 : 0; /* "&=" becomes "&=***" */
+    char *shown = text ? malloc(size) : NULL;
+    if (shown) {
+        irx__url_show_within(text, shown, size);
+    }
+    return shown;
+}

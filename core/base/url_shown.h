@@ -15,6 +15,8 @@ bool irx__url_show(const char *text, const irx__url_parameter *known, char *show
 
 /* Writes a message as one line, with each URL in it masked like that. Cut to the size of `shown`. */
 void irx__url_show_within(const char *text, char *shown, size_t size);
+/* The same as a whole copy, to be freed. Null for null, or without memory. */
+char *irx__url_masked_copy(const char *text);
 
 /* Whether a query parameter, with its value, holds a password or a secret. A raw '&' in that makes
  * the rest look like further parameters. */

@@ -140,7 +140,7 @@ static irx__problems watch(cli_checked *c)
     }
     const int64_t until_ms = now_ms() + WATCH_LIMIT_MS;
     for (;;) {
-        irx__problems list = irx__problems_and_removed(c->election, true, &c->removed);
+        irx__problems list = irx__problems_and_removed(c->election, IRX__WITH_URL, &c->removed);
         if (!list.is_undecided || now_ms() >= until_ms) {
             return list;
         }

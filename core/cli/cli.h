@@ -49,6 +49,7 @@ typedef enum cli_key {
     CLI_QUIET,
     CLI_HTTP,
     CLI_HTTP_HOST,
+    CLI_HTTP_DETAILS,
     CLI_TO,
     CLI_DRY_RUN,
     CLI_OLDER_THAN,

@@ -32,6 +32,7 @@ typedef struct connection {
     struct ev_io ready;
     struct ev_timer limit;
     cli_request asked;
+    cli_exposure exposure;
     cli_answer answer;
     size_t sent;
     int events;  /* that were told */
@@ -45,6 +46,7 @@ struct cli_http {
     irx_election *election;
     cli_monitor *monitor;
     const char *hosts; /* allowed besides localhost and addresses; null: any */
+    bool details;
     irx__listener listener;
     struct ev_async end;
     uint64_t came;
@@ -95,7 +97,7 @@ static void send_answer(connection *c, cli_answer answer)
 
 static void refuse(connection *c, int status)
 {
-    send_answer(c, cli_answer_to(c->http->election, &(cli_request){0}, status));
+    send_answer(c, cli_answer_to(&c->exposure, &(cli_request){0}, status));
 }
 
 static void read_request(connection *c)
@@ -114,7 +116,7 @@ static void read_request(connection *c)
         status = 403;
     }
     if (status != 0) {
-        send_answer(c, cli_answer_to(c->http->election, &c->asked, status));
+        send_answer(c, cli_answer_to(&c->exposure, &c->asked, status));
     } else if (c->used == sizeof c->request) {
         refuse(c, 431);
     }
@@ -171,7 +173,7 @@ static void on_limit(struct ev_loop *loop, struct ev_timer *watcher, int events)
     (void)loop;
     (void)events;
     if (c->phase == PAUSING) {
-        send_answer(c, cli_answer_event(c->http->election, &c->asked));
+        send_answer(c, cli_answer_event(&c->exposure, &c->asked));
     } else if (c->phase == ASKED) {
         refuse(c, 408);
     } else {
@@ -194,11 +196,20 @@ static connection *make_room(cli_http *http)
     return oldest;
 }
 
+/* Only a client on this host can connect to a loopback address. */
+static bool came_over_loopback(int fd)
+{
+    irx__address own;
+    return irx__socket_address(fd, &own) && irx__address_is_loopback(&own);
+}
+
 static void on_client(void *owner, int fd)
 {
     cli_http *http = owner;
     connection *c = make_room(http);
     c->http = http;
+    c->exposure =
+        (cli_exposure){http->election, http->details, http->details || came_over_loopback(fd)};
     c->number = ++http->came;
     c->events = 0;
     c->used = 0;
@@ -230,11 +241,12 @@ static void watch(cli_http *http, int fd)
     ev_async_start(http->loop, &http->end);
 }
 
-cli_http *cli_http_begin(const char *address, const char *hosts, irx_election *election,
+cli_http *cli_http_begin(const cli_arguments *arguments, irx_election *election,
                          cli_monitor *monitor, int *exit_status)
 {
     bool is_loopback;
-    int fd = cli_http_listen(address, &is_loopback, exit_status);
+    const char *hosts = arguments->given[CLI_HTTP_HOST];
+    int fd = cli_http_listen(arguments->given[CLI_HTTP], &is_loopback, exit_status);
     if (fd < 0) {
         return NULL;
     }
@@ -245,6 +257,7 @@ cli_http *cli_http_begin(const char *address, const char *hosts, irx_election *e
         http->election = election;
         http->monitor = monitor;
         http->hosts = hosts || !is_loopback ? hosts : "";
+        http->details = is_loopback || arguments->given[CLI_HTTP_DETAILS];
         watch(http, fd);
         errno = pthread_create(&http->thread, NULL, serve, http);
         if (errno == 0) {

@@ -2,16 +2,17 @@
 #ifndef IRX_CLI_HTTP_H
 #define IRX_CLI_HTTP_H
 
+#include "cli/cli.h"
 #include "cli/http_request.h"
 #include "cli/monitor.h"
 #include "interrex.h"
 
 typedef struct cli_http cli_http;
 
-/* Listens there, and answers in a thread of its own until it is ended, which is before the election is
+/* Listens at --http, and answers in a thread of its own until it is ended, which is before the election is
  * closed. The thread inherits which signals are blocked. Null, with the exit status: it was told why.
- * `hosts` is --http-host, or null. `monitor` may be null too. */
-cli_http *cli_http_begin(const char *address, const char *hosts, irx_election *election,
+ * `monitor` may be null. */
+cli_http *cli_http_begin(const cli_arguments *arguments, irx_election *election,
                          cli_monitor *monitor, int *exit_status);
 void cli_http_end(cli_http *http); /* at once, whoever still reads; null is fine */
 
@@ -32,8 +33,15 @@ typedef struct cli_answer {
     bool shows_locks;
 } cli_answer;
 
+/* What one client may see of an election. */
+typedef struct cli_exposure {
+    irx_election *election;
+    bool details;
+    bool token;
+} cli_exposure;
+
 /* `status` as cli_request_read gives it, or another one that refuses. */
-cli_answer cli_answer_to(irx_election *election, const cli_request *request, int status);
-cli_answer cli_answer_event(irx_election *election, const cli_request *request);
+cli_answer cli_answer_to(const cli_exposure *exposure, const cli_request *request, int status);
+cli_answer cli_answer_event(const cli_exposure *exposure, const cli_request *request);
 
 #endif

@@ -5,6 +5,7 @@
 #include "cli/cli.h"
 #include "cli/http.h"
 #include "features/problems/problems.h"
+#include "features/status/redaction.h"
 #include "runtime/deaths.h"
 #include "runtime/election.h"
 #include "runtime/state.h"
@@ -15,13 +16,25 @@
 
 /* ---- the pages ------------------------------------------------------------------------------- */
 
+static void write_leader(FILE *to, const irx_leader *leader, bool details)
+{
+    irx__written whole = {0};
+    FILE *first = irx__written_begin(&whole);
+    if (first) {
+        irx__state_leader(first, leader);
+        irx__written_end(&whole, first);
+    }
+    irx__redact(to, whole.text ? whole.text : "null", details);
+    free(whole.text);
+}
+
 /* Each writes its body, and gives the status. */
 
-static int tell_leader(FILE *to, irx_election *election)
+static int tell_leader(FILE *to, const cli_exposure *exposure)
 {
     irx_status status;
     char token[CLI_TOKEN_SIZE];
-    irx_election_status(election, &status);
+    irx_election_status(exposure->election, &status);
     bool leads = status.role == IRX_ROLE_LEADER;
     fprintf(to, "{\"leads\":%s,\"term\":", leads ? "true" : "false");
     if (status.leader.term > 0) {
@@ -29,7 +42,7 @@ static int tell_leader(FILE *to, irx_election *election)
     } else {
         fputs("null", to);
     }
-    if (leads) {
+    if (leads && exposure->token) {
         fprintf(to, ",\"token\":\"%s\"", cli_token_text(&status.token, token));
     } else {
         fputs(",\"token\":null", to);
@@ -40,7 +53,7 @@ static int tell_leader(FILE *to, irx_election *election)
         fputs(",\"remainingMs\":null", to);
     }
     fputs(",\"leader\":", to);
-    irx__state_leader(to, &status.leader);
+    write_leader(to, &status.leader, exposure->details);
     fputs("}\n", to);
     return leads ? 200 : 503;
 }
@@ -52,14 +65,17 @@ static int nothing(void *argument)
 }
 
 /* Where the background thread hangs nobody is answered, which whoever asks takes for a no. */
-static int tell_health(FILE *to, irx_election *election)
+static int tell_health(FILE *to, const cli_exposure *exposure)
 {
+    irx_election *election = exposure->election;
     fputs("it answers\n", to);
     irx_error conflict;
     if (irx_election_job_conflict(election, &conflict)) { /* still 200: a restart would not help */
-        fprintf(to, "degraded: %s\n", conflict.text);
+        fprintf(to, "degraded: %s\n",
+                exposure->details ? conflict.text : "the candidates have different jobs");
     }
-    irx__problems problems = irx__problems_of(election, false);
+    irx__problems problems =
+        irx__problems_of(election, exposure->details ? IRX__DETAILS : IRX__PUBLIC);
     for (size_t i = 0; i < problems.count; i++) {
         const irx__problem *problem = &problems.items[i];
         fprintf(to, "%s: %s\n", irx__problem_kind_text(problem->kind), problem->name);
@@ -68,17 +84,17 @@ static int tell_health(FILE *to, irx_election *election)
     return irx__loop_call(election->loop, nothing, NULL);
 }
 
-static int tell_readiness(FILE *to, irx_election *election)
+static int tell_readiness(FILE *to, const cli_exposure *exposure)
 {
     irx_status status;
-    irx_election_status(election, &status);
+    irx_election_status(exposure->election, &status);
     fputs(status.connected ? "it takes part\n" : "not connected to the backend\n", to);
     return status.connected ? 200 : 503;
 }
 
-static int tell_caught_up(FILE *to, irx_election *election)
+static int tell_caught_up(FILE *to, const cli_exposure *exposure)
 {
-    const bool is_caught_up = irx_election_is_caught_up(election);
+    const bool is_caught_up = irx_election_is_caught_up(exposure->election);
     fputs(is_caught_up ? "caught up\n" : "not caught up\n", to);
     return is_caught_up ? 200 : 503;
 }
@@ -107,7 +123,7 @@ static void tell_coverage(FILE *to, irx_election *election)
 }
 
 /* A name has no control character: the library refuses it. */
-static int tell_metrics(FILE *to, irx_election *election)
+static int tell_metrics(FILE *to, const cli_exposure *exposure)
 {
     irx_sample *samples;
     size_t count;
@@ -135,29 +151,30 @@ static int tell_metrics(FILE *to, irx_election *election)
         fprintf(to, "} %.17g\n", sample->value);
     }
     irx_samples_free(samples);
-    tell_coverage(to, election);
+    tell_coverage(to, exposure->election);
     return 200;
 }
 
-static void tell_event(FILE *to, irx_election *election, const cli_request *request)
+static void tell_event(FILE *to, const cli_exposure *exposure, const cli_request *request)
 {
     char *state;
-    if (irx_election_state_for(election, request->query, &state) == 0) {
+    if (irx_election_state_for(exposure->election, request->query, exposure->details, &state) ==
+        0) {
         fprintf(to, "data: %s\n\n", state);
         irx_text_free(state);
     }
 }
 
-static int begin_events(FILE *to, irx_election *election)
+static int begin_events(FILE *to, const cli_exposure *exposure)
 {
-    (void)election;
+    (void)exposure;
     fputs("retry: 100\n\n", to);
     return 200;
 }
 
-static int tell_page(FILE *to, irx_election *election)
+static int tell_page(FILE *to, const cli_exposure *exposure)
 {
-    (void)election;
+    (void)exposure;
     fputs(irx_status_page(), to);
     return 200;
 }
@@ -165,7 +182,7 @@ static int tell_page(FILE *to, irx_election *election)
 typedef struct page {
     const char *path;
     const char *type;
-    int (*tell)(FILE *to, irx_election *election);
+    int (*tell)(FILE *to, const cli_exposure *exposure);
 } page;
 
 static const page events = {"/events", "text/event-stream", begin_events};
@@ -223,10 +240,10 @@ static void write_head(FILE *to, int status, const char *type)
             status, reason_of(status), type);
 }
 
-static int write_body(FILE *to, irx_election *election, const page *found, int status)
+static int write_body(FILE *to, const cli_exposure *exposure, const page *found, int status)
 {
     if (found) {
-        return found->tell(to, election);
+        return found->tell(to, exposure);
     }
     fputs(status == 404 ? "Not found. The paths are /leader, /healthz, /readyz, /caught-up, "
                           "/metrics, /events and /.\n"
@@ -237,7 +254,7 @@ static int write_body(FILE *to, irx_election *election, const page *found, int s
     return status;
 }
 
-cli_answer cli_answer_to(irx_election *election, const cli_request *request, int status)
+cli_answer cli_answer_to(const cli_exposure *exposure, const cli_request *request, int status)
 {
     const page *found = status == 200 ? find(request) : NULL;
     cli_answer answer = {.live = found == &events && !request->head,
@@ -248,9 +265,9 @@ cli_answer cli_answer_to(irx_election *election, const cli_request *request, int
     if (!to) {
         return answer;
     }
-    status = write_body(to, election, found, status == 200 ? 404 : status);
+    status = write_body(to, exposure, found, status == 200 ? 404 : status);
     if (found == &events) {
-        tell_event(to, election, request);
+        tell_event(to, exposure, request);
     }
     if (irx__written_end(&body, to) && (to = irx__written_begin(&whole)) != 0) {
         write_head(to, status, found ? found->type : "text/plain; charset=utf-8");
@@ -267,12 +284,12 @@ cli_answer cli_answer_to(irx_election *election, const cli_request *request, int
     return answer;
 }
 
-cli_answer cli_answer_event(irx_election *election, const cli_request *request)
+cli_answer cli_answer_event(const cli_exposure *exposure, const cli_request *request)
 {
     irx__written event;
     FILE *to = irx__written_begin(&event);
     if (to) {
-        tell_event(to, election, request);
+        tell_event(to, exposure, request);
         irx__written_end(&event, to);
     }
     return (cli_answer){event.text, event.length, true, true, true};

@@ -46,7 +46,7 @@ static int judge_command(const cli_arguments *arguments, irx_election *election,
                    : aborted ? IRX__GUARDED_REMEDY(&place, "jobs", "--abort", aborted)
                              : IRX__GUARDED_REMEDY(&place, "resign");
     irx__problems removed = {0};
-    irx__problems list = irx__problems_and_removed(election, false, &removed);
+    irx__problems list = irx__problems_and_removed(election, IRX__DETAILS, &removed);
     const bool is_known = remedy && !list.is_out_of_memory && !removed.is_out_of_memory;
     if (is_known) {
         irx__make_printable(remedy);

@@ -74,6 +74,9 @@ const cli_option cli_options[CLI_KEYS + 1] = {
     [CLI_HTTP_HOST] =
         {"http-host", 0, "NAMES", CLI_RUN,
          "with --http: answer requests for these host names, besides localhost and IP addresses"},
+    [CLI_HTTP_DETAILS] = {"http-details", 0, NULL, CLI_RUN,
+                          "with --http: show errors, lock keys, labels, metadata and the fencing "
+                          "token beyond loopback too"},
     [CLI_TO] = {"to", 't', "WHOM", CLI_SEND,
                 "the recipient: leader (the default), followers, all, or a member's label or id"},
     [CLI_DRY_RUN] = {"dry-run", 0, NULL, CLI_PURGE,
@@ -268,8 +271,8 @@ static int check_values(const cli_arguments *arguments, const cli_verb *verb)
         }
     }
     const char *hosts = arguments->given[CLI_HTTP_HOST];
-    if (hosts && !arguments->given[CLI_HTTP]) {
-        cli_say("--http-host needs --http");
+    if ((hosts || arguments->given[CLI_HTTP_DETAILS]) && !arguments->given[CLI_HTTP]) {
+        cli_say("--http-%s needs --http", hosts ? "host" : "details");
         return CLI_USAGE;
     }
     if (hosts && !cli_http_hosts_check(hosts)) {

@@ -289,12 +289,10 @@ int cli_run(cli_arguments *arguments)
     }
     cli_http *http = NULL;
     const char *address = arguments->given[CLI_HTTP];
-    const char *hosts = arguments->given[CLI_HTTP_HOST];
     const bool only_shows =
         address && !arguments->options->settings.candidate && !arguments->given[CLI_TICK];
     cli_monitor *monitor = only_shows ? cli_monitor_begin(arguments, r.election) : NULL;
-    if (!address ||
-        (http = cli_http_begin(address, hosts, r.election, monitor, &r.exit_status)) != 0) {
+    if (!address || (http = cli_http_begin(arguments, r.election, monitor, &r.exit_status)) != 0) {
         if (only_shows) {
             r.sidecar = cli_sidecar_begin(r.election, r.name, r.quiet);
         }

@@ -151,11 +151,12 @@ async function main() {
 
   // The guard: who leads serves, the other says who does.
   assert.deepEqual(await leader.get('only'), [200, null, { served: true }]);
+  const { id } = follower.election.leader;
   const refusal = {
     statusCode: 503,
     error: 'Service Unavailable',
-    message: 'Only the leader of optional serves this, which is one',
-    leader: 'one',
+    message: `Only the leader of optional serves this, which is ${id}`,
+    leader: id,
   };
   assert.deepEqual(await follower.get('only'), [503, '2', refusal]);
   assert.deepEqual(await leader.ask(), { served: true });
@@ -168,7 +169,7 @@ async function main() {
     status: 'up',
     role: 'follower',
     connected: true,
-    leader: 'one',
+    leader: id,
   });
   await until('it ticks, and the follower has heard', () => {
     return said.includes('tick') && silence.length > 0;

@@ -1,6 +1,7 @@
 /**
  * `@interrex/nestjs/terminus`: `LeaderHealthIndicator`, for the health checks of `@nestjs/terminus` 10, 11 and 12.
  * To follow is as healthy as to lead. The election's problems are details that never change the status, and it asks the store nothing.
+ * A health route is usually public, so the result has kinds, ids and names of work, and no error message or label.
  */
 import { Inject, Injectable, Optional } from '@nestjs/common';
 import { ModuleRef } from '@nestjs/core';
@@ -50,8 +51,10 @@ export class LeaderHealthIndicator {
     const detail = {
       ...facts,
       ...(failed && { failures }),
-      ...(jobConflict && { jobConflict }),
-      ...(problems.length > 0 && { problems }),
+      ...(jobConflict && { jobConflict: 'The candidates have different jobs' }),
+      ...(problems.length > 0 && {
+        problems: problems.map(({ kind, name, since }) => ({ kind, name, since })),
+      }),
     };
     const failing = statusOf('failing', options.failing ?? 'up');
     const disconnected = statusOf('disconnected', options.disconnected ?? 'degraded');
@@ -88,7 +91,7 @@ export class LeaderHealthIndicator {
     const { role, connected, leader } = election.toJSON(); // which leaves an idle member idle
     const { feeds, failures } = registryIn(this.module)!.feeds.health(election);
     return {
-      facts: { role, connected, leader: leader?.label ?? null, ...(feeds.length > 0 && { feeds }) },
+      facts: { role, connected, leader: leader?.id ?? null, ...(feeds.length > 0 && { feeds }) },
       failures: [...registryIn(this.module)!.handlers(election).failures.current, ...failures],
       jobConflict: election.jobConflict,
       problems: problemsOf(election),

@@ -56,7 +56,7 @@ def test_all_agree_on_a_failed_job_until_it_is_paused_or_done(redis):
         assert ": ZeroDivisionError: division by zero." in leader.problems()[0].message
         labels = {"name": "x", "kind": "job-failed", "work": JOB}
         assert [(it.labels, it.value) for it in metric.samples] == [(labels, 1)]
-        assert redis.url not in json.loads(leader._handle.state())["problems"][0]["remedy"]
+        assert redis.url not in json.loads(leader._handle.state(b"", True))["problems"][0]["remedy"]
         leader.pause_job(JOB)
         assert leader.problems() == []
         leader.resume_job(JOB)

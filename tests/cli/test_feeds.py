@@ -36,7 +36,7 @@ def owner(url, stored=None, name="x.feed.orders", namespace=None, **report):
 
 def feeds_on_page(url):
     with Election("x", url=url) as parent:
-        return json.loads(parent._handle.state())["feeds"]
+        return json.loads(parent._handle.state(b"", True))["feeds"]
 
 
 def gauges():

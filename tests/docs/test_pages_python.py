@@ -59,7 +59,7 @@ EFFECTS: dict[str, Callable[[Running], object]] = {
         it.said("collecting")
         and it.said("INFO:interrex:")
         and it.said("Application startup complete")
-        and it.answer("GET", "/health") == {"connected": True, "job_conflict": None}
+        and it.answer("GET", "/health") == {"connected": True, "job_conflict": False}
         and it.answer("POST", "/invoices")
         == {"term": int(it.client.hget("interrex:{web}", "term"))}
     ),

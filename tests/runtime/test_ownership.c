@@ -32,7 +32,7 @@ static void await_state(irx_election *e, const char *part)
     bool is_there = false;
     for (const int64_t until_ms = now_ms() + PATIENCE_MS; !is_there; sleep_ms(1)) {
         char *json;
-        assert_int_equal(irx_election_state(e, &json), 0);
+        assert_int_equal(irx_election_state_for(e, "", true, &json), 0);
         assert_true(irx__json_valid(json, strlen(json)));
         is_there = strstr(json, part);
         if (!is_there && now_ms() > until_ms) {

@@ -10,7 +10,7 @@
 static char *state_of(irx_election *e)
 {
     char *json;
-    assert_int_equal(irx_election_state(e, &json), 0);
+    assert_int_equal(irx_election_state_for(e, "", true, &json), 0);
     assert_true(irx__json_valid(json, strlen(json)));
     assert_null(strpbrk(json, "\r\n"));
     return json;

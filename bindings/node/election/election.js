@@ -416,8 +416,8 @@ class Election extends NotingEmitter {
   }
 
   /** For the status page, which may come from another copy of this package: a line of JSON. */
-  [Symbol.for('interrex.state')](query = '') {
-    return this.#handle.state(query);
+  [Symbol.for('interrex.state')](query = '', details = false) {
+    return this.#handle.state(query, details);
   }
 
   /** What it is now, for logs: nothing of the URL, which may hold a password. */

@@ -2,6 +2,7 @@
 // Serves the status page of an election, together with any others of its application. The core decides what is a problem.
 
 const { setTimeout: sleep } = require('node:timers/promises');
+const { inspect } = require('node:util');
 const { configError } = require('../common/error.js');
 const { USE } = require('../election/use.js');
 const native = require('../native/native.js');
@@ -9,6 +10,7 @@ const native = require('../native/native.js');
 /** @import { IncomingMessage, ServerResponse } from 'node:http' */
 /** @import { Problem } from '../index.js' */
 /** @typedef {{ name: string, problems?: Problem[], problemCount?: number }} State */
+/** @typedef {{ query: string, details: boolean }} View */
 
 const TELL_EVERY_MS = 500;
 // A stream that never ends would keep its server from closing; the browser comes again at once.
@@ -25,11 +27,11 @@ const HEADERS = {
   'x-content-type-options': 'nosniff',
 };
 
-/** A monitor that reads only `problems` or `problemCount` must see those of all. @param {any} election @param {any[]} others @param {string} query */
-function stateOf(election, others, query) {
-  if (others.length === 0) return election[STATE](query);
+/** A monitor that reads only `problems` or `problemCount` must see those of all. @param {any} election @param {any[]} others @param {View} view */
+function stateOf(election, others, { query, details }) {
+  if (others.length === 0) return election[STATE](query, details);
   /** @type {State[]} */
-  const states = [election, ...others].map((member) => JSON.parse(member[STATE](query)));
+  const states = [election, ...others].map((member) => JSON.parse(member[STATE](query, details)));
   const problems = states.flatMap(({ name, problems = [] }, index) =>
     index === 0 ? problems : problems.map((problem) => ({ ...problem, election: name })),
   );
@@ -58,12 +60,12 @@ function followJobs(members) {
   return Promise.race([read, sleep(TELL_EVERY_MS, null, { ref: false })]);
 }
 
-/** @param {any} election @param {() => object[]} others @param {ServerResponse} response @param {string} query */
-async function tell(election, others, response, query) {
+/** @param {any} election @param {() => object[]} others @param {ServerResponse} response @param {View} view */
+async function tell(election, others, response, view) {
   response.write('retry: 100\n\n');
   await followJobs([election, ...others()]);
   for (let told = 0; told < TELL_TIMES && !response.destroyed; told++) {
-    const line = `data: ${stateOf(election, others(), query)}\n\n`;
+    const line = `data: ${stateOf(election, others(), view)}\n\n`;
     if (!response.writableNeedDrain) response.write(line); // else its reader is slow
     await sleep(TELL_EVERY_MS);
     if (hasStopped(election)) break; // its server may be about to
@@ -72,12 +74,16 @@ async function tell(election, others, response, query) {
 }
 
 /**
- * @param {any} election @param {() => object[]} others
+ * @param {any} election @param {() => object[]} others @param {unknown} [details]
  * @returns {(request: IncomingMessage, response: ServerResponse) => void}
  */
-function statusPageWith(election, others) {
+function statusPageWith(election, others, details = false) {
   if (typeof election?.[STATE] !== 'function') {
     throw configError('statusPage() takes an election');
+  }
+  // The text 'false' from an environment variable must not turn them on.
+  if (typeof details !== 'boolean') {
+    throw configError(`details must be true or false, not ${inspect(details)}`, 'details');
   }
   return (request, response) => {
     const live = request.headers.accept === 'text/event-stream' && request.method === 'GET';
@@ -86,7 +92,7 @@ function statusPageWith(election, others) {
     if (live && request.httpVersionMajor === 1) response.setHeader('connection', 'close');
     response.writeHead(200, { ...HEADERS, 'content-type': type });
     const query = /\?(.*)/.exec(request.url ?? '')?.[1] ?? '';
-    if (live) void tell(election, others, response, query);
+    if (live) void tell(election, others, response, { query, details });
     else response.end(native.statusPage());
   };
 }

@@ -265,12 +265,13 @@ Napi::Value Handle::Successions(const Napi::CallbackInfo &info)
     return Text(info.Env(), irx_election_successions);
 }
 
-// state(query)
+// state(query, details)
 Napi::Value Handle::State(const Napi::CallbackInfo &info)
 {
     const std::string query = info[0].IsString() ? info[0].As<Napi::String>().Utf8Value() : "";
-    return Text(info.Env(), [&query](irx_election *election, char **json) {
-        return irx_election_state_for(election, query.c_str(), json);
+    const bool details = info[1].ToBoolean();
+    return Text(info.Env(), [&query, details](irx_election *election, char **json) {
+        return irx_election_state_for(election, query.c_str(), details, json);
     });
 }
 

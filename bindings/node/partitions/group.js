@@ -341,8 +341,8 @@ class Partitions extends EventEmitter {
   }
 
   /** For the status page. */
-  [STATE](query = '') {
-    return this.#handle.state(query);
+  [STATE](query = '', details = false) {
+    return this.#handle.state(query, details);
   }
 
   toJSON() {

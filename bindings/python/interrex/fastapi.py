@@ -98,7 +98,7 @@ def lifespan(
 def leader_only(election: Election) -> Callable[[], AsyncIterator[Leadership]]:
     """Return a dependency that lets the leader alone answer; it is the `Leadership`.
 
-    Other members respond with 503, with the label of the leader and the header ``Retry-After``. The
+    Other members respond with 503, with the id of the leader and the header ``Retry-After``. The
     request is leader work: a leadership that is given up lasts until it is answered.
     """
     _refuse_others("leader_only", election)
@@ -131,11 +131,11 @@ def _refusal(election: Election) -> HTTPException:
     if election.id is None:
         who = "this worker's election has not started: use lifespan(election) to start it"
     else:
-        who = f"{leader.label} leads" if leader else "no leader is known"
+        who = f"{leader.id} leads" if leader else "no leader is known"
     detail = {
         "code": "NOT_LEADER",
         "message": f"{election.name}: only the leader answers this; {who}",
-        "leader": leader and leader.label,
+        "leader": leader and leader.id,
     }
     return HTTPException(503, detail, {"Retry-After": str(_RETRY_AFTER_S)})
 

@@ -2,7 +2,7 @@
 
     app.mount("/leader", status.page(election))
 
-It is read-only, and shows everything to anyone who can open its address.
+It is read-only.
 """
 
 from __future__ import annotations
@@ -36,16 +36,23 @@ Receive: TypeAlias = Callable[[], Awaitable[MutableMapping[str, Any]]]
 Send: TypeAlias = Callable[[MutableMapping[str, Any]], Awaitable[None]]
 
 
-def page(election: Shown) -> Callable[[Scope, Receive, Send], Awaitable[None]]:
+def page(
+    election: Shown, *, details: bool = False
+) -> Callable[[Scope, Receive, Send], Awaitable[None]]:
     """Return an ASGI application that serves the page and its live updates.
 
     Parameters
     ----------
     election : Election or Partitions
         The election or group to show, of `interrex` or `interrex.aio`.
+    details : bool
+        Also show error messages, lock keys, and members' labels and metadata. The page then needs
+        a login.
     """
     if not isinstance(election, BaseElection | BasePartitions):
         raise TypeError(f"page() takes an election, not {election!r:.60}")
+    if not isinstance(details, bool):  # the text "false" would turn them on
+        raise TypeError(f"details must be True or False, not {details!r:.60}")
 
     async def application(scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] != "http":
@@ -57,7 +64,7 @@ def page(election: Shown) -> Callable[[Scope, Receive, Send], Awaitable[None]]:
         body = b"retry: 100\n\n" if live else _interrex.status_page().encode()
         await send({"type": "http.response.body", "body": body, "more_body": live})
         if live:
-            await _tell(election, send, scope.get("query_string", b""))
+            await _tell(election, send, scope.get("query_string", b""), details)
 
     return application
 
@@ -70,10 +77,10 @@ async def _follow_jobs(election: Any) -> None:
         await asyncio.wait_for(read, _TELL_EVERY_S)
 
 
-async def _tell(election: Shown, send: Send, query: bytes) -> None:
+async def _tell(election: Shown, send: Send, query: bytes, details: bool) -> None:
     await _follow_jobs(election)
     for _ in range(_TELL_TIMES):
-        state = f"data: {election._handle.state(query)}\n\n".encode()
+        state = f"data: {election._handle.state(query, details)}\n\n".encode()
         await send({"type": "http.response.body", "body": state, "more_body": True})
         await asyncio.sleep(_TELL_EVERY_S)
     await send({"type": "http.response.body", "body": b""})

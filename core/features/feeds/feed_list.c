@@ -1,5 +1,6 @@
 /* Finds an election's feeds among the handles of this process, for its status page. Looking at a feed
  * must not count as a sign of life of the thread that runs it. */
+#include "base/url_shown.h"
 #include "features/features.h"
 #include "features/feeds/feed_report.h"
 #include "runtime/fork.h"
@@ -88,7 +89,7 @@ static char *mask(irx__position *position)
     if (position->kind != IRX__POSITION_TEXT) {
         return NULL;
     }
-    char *shown = irx__feed_masked(position->text);
+    char *shown = irx__url_masked_copy(position->text);
     position->text = shown ? shown : "***";
     position->length = strlen(position->text);
     return shown;

@@ -90,16 +90,6 @@ static bool count_in(yyjson_val *object, const char *key, int64_t *count)
     return is_between(number, 0, IRX__POSITION_NUMBER_MAX);
 }
 
-char *irx__feed_masked(const char *text)
-{
-    const size_t size = text ? 3 * strlen(text) + 8 : 0; /* "&=" becomes "&=***" */
-    char *shown = text ? malloc(size) : NULL;
-    if (shown) {
-        irx__url_show_within(text, shown, size);
-    }
-    return shown;
-}
-
 bool irx__feed_report_read(irx_election *e, irx__feed_report *report)
 {
     *report = (irx__feed_report){0};
@@ -139,7 +129,7 @@ bool irx__feed_report_read(irx_election *e, irx__feed_report *report)
     if (message) {
         report->error_at_ms = time_in(error, "at");
         irx__url_show_within(message, report->error, sizeof report->error);
-        report->cause = irx__feed_masked(yyjson_get_str(yyjson_obj_get(error, "cause")));
+        report->cause = irx__url_masked_copy(yyjson_get_str(yyjson_obj_get(error, "cause")));
         irx__position_read(yyjson_obj_get(error, "position"), &report->error_position);
     }
     /* After a recovery, its seek would add jobs again. */

@@ -66,8 +66,6 @@ const char *irx__feed_name_in(const char *name, const char *parent);
  * and the report is empty. From any thread; it is no pulse. */
 bool irx__feed_report_read(irx_election *election, irx__feed_report *report);
 void irx__feed_report_free(irx__feed_report *report);
-/* A whole copy without credentials, to be freed. Null for null, or without memory. */
-char *irx__feed_masked(const char *text);
 /* Negative if it is unknown. It grows while the source is not being read. */
 int64_t irx__feed_lag_ms(const irx__feed_report *report, const irx_leader *owner);
 /* "unowned", "stopped", "failing", "hung", "full", "behind" or "running". */

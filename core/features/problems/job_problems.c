@@ -115,7 +115,7 @@ static bool judge_failure(const job *j)
     const irx__failure *failure = j->record->failure;
     const int64_t first = first_undone(j);
     char why[IRX__ERROR_NAME_MAX + IRX__MESSAGE_MAX + 32] = "";
-    if (failure && failure->tick >= first) {
+    if (failure && failure->tick >= first && !j->facts->hides_errors) {
         const char *type = strcmp(failure->name, "Error") == 0 ? "" : failure->name;
         const bool is_other = failure->tick != tick && (*type || *failure->message);
         snprintf(why, sizeof why, is_other ? "its latest error is \"%s%s%s\"" : "%s%s%s", type,

@@ -30,7 +30,7 @@ void irx__add_unusable_ledger(irx__problems *list, const irx__problem_facts *fac
     irx__problems_add(list, IRX__PROBLEM_STORE_UNREACHABLE, facts->place.name, since_ms,
                       IRX__REMEDY(&facts->place, "jobs"),
                       "Jobs cannot be recorded, because %s. The command reads the ledger again.",
-                      why);
+                      facts->hides_errors ? "their ledger is unusable" : why);
 }
 
 /* Since when nobody has led, if that is too long; else 0. The last renewal is dated by another clock, so
@@ -187,13 +187,14 @@ static void judge_failing_feed(irx__problems *list, const irx__problem_facts *fa
     /* The owner's remedy names the store, and is code where no command can do it. */
     const bool has_own = facts->place.url && report->advice && report->remedy &&
                          strncmp(report->remedy, command, sizeof command - 1) == 0;
+    const char *error = report->cause ? report->cause : report->error;
     irx__problems_add(
         list, report->is_stopped ? IRX__PROBLEM_FEED_STOPPED : IRX__PROBLEM_FEED_FAILING, name,
         first_known(since_ms, report->error_at_ms, facts->now_ms),
         has_own ? strdup(report->remedy) : show_feed(facts, name),
-        "The feed \"%s\" %s: %.500s. %.500s%s", name,
-        report->is_stopped ? "is stopped" : "keeps failing",
-        report->cause ? report->cause : report->error,
+        "The feed \"%s\" %s%s%.500s. %.500s%s", name,
+        report->is_stopped ? "is stopped" : "keeps failing", facts->hides_errors ? "" : ": ",
+        facts->hides_errors ? "" : error,
         has_own ? report->advice : "The command shows the error and any way to continue",
         has_own ? ":" : ".");
 }
@@ -269,8 +270,8 @@ static void judge_losses(irx__problems *list, const irx__problem_facts *facts, c
     } else if (is_recent(facts, report->lost_at_ms)) {
         irx__problems_add(
             list, IRX__PROBLEM_STORE_LOST_DATA, name, report->lost_at_ms, show_feed(facts, name),
-            "The queue's Redis has lost the position of the feed \"%s\", so jobs are "
-            "added again. If its stream is on that Redis too, the waiting jobs in between are "
+            "The queue's store has lost the position of the feed \"%s\", so jobs are "
+            "added again. If its stream is in that store too, the waiting jobs in between are "
             "lost instead. Check its persistence. The command shows the positions.",
             name);
     }
@@ -298,7 +299,7 @@ void irx__judge_feed(irx__problems *list, const irx__problem_facts *facts, const
         irx__problems_add(facts->removed, IRX__REMOVED_FEED, name, facts->renewed_ms,
                           purge_feed(facts),
                           "No instance has the feed \"%s\" any more. The command deletes its "
-                          "record. Its position stays in the queue's Redis.",
+                          "record. Its position stays in the queue's store.",
                           name);
     }
     if (facts->is_retired || irx__is_cut_off(facts)) {

@@ -81,6 +81,7 @@ typedef struct irx__problem_facts {
     int64_t leaderless_ms;  /* since when this member has known no leader */
     int64_t renewed_ms;     /* the record's last renewal */
     int64_t elected_ms;     /* when the present leadership began */
+    bool hides_errors;      /* a message must not quote an error */
     bool is_between_ticks;  /* the last leader came for one tick, and has left */
     bool is_retired;        /* of a feed: all its members have left, and the application runs on */
     irx__problems *removed; /* receives the jobs and feeds that were removed; may be null */

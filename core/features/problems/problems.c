@@ -7,17 +7,19 @@
 #include "features/jobs/jobs.h"
 #include "features/problems/problem_rules.h"
 #include "features/work/declared_work.h"
+#include "ledger/note.h"
 #include "medium/seat.h"
 #include "os/clock.h"
 #include "runtime/fork.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 typedef struct survey {
     irx__problems list;
     irx__problem_facts facts; /* of the election that is being judged */
     irx__problems *removed;
-    bool shows_url;
+    irx__disclosure disclosure;
 } survey;
 
 irx__command_place irx__command_place_of(const irx__settings *settings, const char *url)
@@ -29,8 +31,10 @@ irx__command_place irx__command_place_of(const irx__settings *settings, const ch
 /* False if the election is stopped. */
 static bool read_facts(survey *s, irx_election *e)
 {
+    const char *url = s->disclosure == IRX__WITH_URL ? e->url->shown : NULL;
     s->facts = (irx__problem_facts){
-        .place = irx__command_place_of(&e->settings, s->shows_url ? e->url->shown : NULL),
+        .place = irx__command_place_of(&e->settings, url),
+        .hides_errors = s->disclosure == IRX__PUBLIC,
         .now_ms = irx__clock_wall_ns() / 1000000,
         .unanswered_ms = atomic_load(&e->onsets.unanswered_ms),
         .leaderless_ms = atomic_load(&e->onsets.leaderless_ms),
@@ -109,8 +113,13 @@ static void add_ledger(survey *s, irx_election *e)
     irx__jobs_each(e, add_job, s);
 }
 
-static void add_notes(survey *s, const char *label, const irx__row_notes *notes)
+static void add_notes(survey *s, irx_id session, const char *label, const irx__row_notes *notes)
 {
+    char id[9];
+    if (s->disclosure == IRX__PUBLIC && notes->count > 0) {
+        snprintf(id, sizeof id, "%08" PRIx32, irx__short_id(session));
+        label = id;
+    }
     for (size_t i = 0; i < notes->count; i++) {
         irx__judge_note(&s->list, &s->facts, label, &notes->items[i]);
     }
@@ -126,12 +135,13 @@ static void add_rows(survey *s, irx_election *e)
         if (!irx_id_equal(row->session, e->session)) {
             const irx__work_list list = irx__work_list_of(row, e->roster.table->metas);
             irx__row_notes_read(&notes, &list);
-            add_notes(s, row->label, &notes);
+            add_notes(s, row->session, row->label, &notes);
         }
     }
     irx__declared_work_notes(e, &notes);
+    const irx_id session = e->session;
     pthread_mutex_unlock(&e->lock);
-    add_notes(s, e->settings.label, &notes);
+    add_notes(s, session, e->settings.label, &notes);
 }
 
 /* An observer does not follow the group, so it times what it finds from one call to the next. */
@@ -177,14 +187,15 @@ static void add_election(survey *s, irx_election *e)
     }
 }
 
-irx__problems irx__problems_of(irx_election *e, bool shows_url)
+irx__problems irx__problems_of(irx_election *e, irx__disclosure disclosure)
 {
-    return irx__problems_and_removed(e, shows_url, NULL);
+    return irx__problems_and_removed(e, disclosure, NULL);
 }
 
-irx__problems irx__problems_and_removed(irx_election *e, bool shows_url, irx__problems *removed)
+irx__problems irx__problems_and_removed(irx_election *e, irx__disclosure disclosure,
+                                        irx__problems *removed)
 {
-    survey s = {.removed = removed, .shows_url = shows_url};
+    survey s = {.removed = removed, .disclosure = disclosure};
     add_election(&s, e);
     if (!irx__is_cut_off(&s.facts)) {
         pthread_mutex_lock(&irx__runtime_state.lock);
@@ -235,7 +246,7 @@ int irx_election_problems(irx_election *e, bool shows_url, char **json)
     if (failed) {
         return failed;
     }
-    irx__problems list = irx__problems_of(e, shows_url);
+    irx__problems list = irx__problems_of(e, shows_url ? IRX__WITH_URL : IRX__PUBLIC);
     irx__written written = {0};
     FILE *to = list.is_out_of_memory ? NULL : irx__written_begin(&written);
     if (to) {

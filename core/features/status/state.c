@@ -11,6 +11,7 @@
 #include "features/jobs/jobs.h"
 #include "features/locks/locks.h"
 #include "features/problems/problems.h"
+#include "features/status/redaction.h"
 #include "os/clock.h"
 
 #include <inttypes.h>
@@ -23,6 +24,7 @@ enum { PROBLEMS_MAX = 100, FILTER_SIZE = 512 };
 typedef struct state {
     irx_election *election;
     const char *name;
+    bool details;
     irx_status status;
     irx_member_info *members;
     size_t member_count;
@@ -118,7 +120,7 @@ static void write_state(FILE *to, const state *s)
     const irx_status *status = &s->status;
     fputs("{\"name\":", to);
     irx__json_text(to, s->name, strlen(s->name));
-    fputc(',', to);
+    fputs(s->details ? "," : ",\"details\":false,", to);
     if (irx_id_none(status->session)) {
         fputs("\"id\":null", to);
     } else {
@@ -142,7 +144,7 @@ static void write_state(FILE *to, const state *s)
     fputs("],\"successions\":", to);
     irx__successions_print(to, s->election);
     fputs(",\"history\":[", to);
-    write_history(to, s->history);
+    write_history(to, s->details ? s->history : "");
     irx_error conflict;
     fputs("],\"jobConflict\":", to);
     if (irx_election_job_conflict(s->election, &conflict)) {
@@ -167,14 +169,38 @@ static void write_state(FILE *to, const state *s)
     fputc('}', to);
 }
 
+static void drop_meta(irx_member_info *member)
+{
+    member->meta = NULL;
+    member->meta_length = 0;
+}
+
 /* `partitions` says what the cards do, and they can take 4 KB each. */
-static void drop_cards(state *s)
+static void drop_unshown_metas(state *s)
 {
     for (size_t i = 0; i < s->ownership.owner_count; i++) {
-        irx_member_info *member = &s->members[s->ownership.owners[i].member - s->members];
-        member->meta = NULL;
-        member->meta_length = 0;
+        drop_meta(&s->members[s->ownership.owners[i].member - s->members]);
     }
+    for (size_t i = 0; !s->details && i < s->member_count; i++) {
+        drop_meta(&s->members[i]);
+    }
+}
+
+/* Null without memory. */
+static char *print_redacted(const state *s)
+{
+    irx__written whole = {0}, shown = {0};
+    FILE *to = irx__written_begin(&whole);
+    if (!to) {
+        return NULL;
+    }
+    write_state(to, s);
+    if (irx__written_end(&whole, to) && (to = irx__written_begin(&shown)) != 0) {
+        irx__redact(to, whole.text, s->details);
+        irx__written_end(&shown, to);
+    }
+    free(whole.text);
+    return shown.text;
 }
 
 /* The record can still name a member that is known not to lead. */
@@ -193,13 +219,13 @@ static void drop_former_leader(state *s)
 
 int irx_election_state(irx_election *election, char **json)
 {
-    return irx_election_state_for(election, "", json);
+    return irx_election_state_for(election, "", false, json);
 }
 
-int irx_election_state_for(irx_election *election, const char *query, char **json)
+int irx_election_state_for(irx_election *election, const char *query, bool details, char **json)
 {
     *json = NULL;
-    state s = {.election = election};
+    state s = {.election = election, .details = details};
     read_filter(query ? query : "", s.filter);
     int failed = irx_election_status(election, &s.status);
     if (!failed) {
@@ -208,22 +234,19 @@ int irx_election_state_for(irx_election *election, const char *query, char **jso
     if (!failed) {
         drop_former_leader(&s);
         failed = irx__ownership_read(&s.ownership, election, s.members, s.member_count);
-        drop_cards(&s);
+        drop_unshown_metas(&s);
     }
     if (!failed) {
         failed = irx_election_history(election, &s.history);
     }
     if (!failed) {
-        s.problems = irx__problems_and_removed(election, false, &s.removed);
+        s.problems =
+            irx__problems_and_removed(election, details ? IRX__DETAILS : IRX__PUBLIC, &s.removed);
         failed = s.problems.is_out_of_memory ? IRX_ENOMEM : 0;
     }
-    irx__written written = {0};
-    FILE *to = failed ? NULL : irx__written_begin(&written);
-    if (to) {
+    if (!failed) {
         s.name = election->settings.name;
-        write_state(to, &s);
-        irx__written_end(&written, to);
-        *json = written.text;
+        *json = print_redacted(&s);
     }
     irx__problems_free(&s.problems);
     irx__problems_free(&s.removed);

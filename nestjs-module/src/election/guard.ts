@@ -25,12 +25,12 @@ interface Refusal {
   statusCode: 503;
   error: 'Service Unavailable';
   message: string;
-  /** The label of who leads; null if nobody is known to. */
+  /** The leader's id, since its label names a host; null if no leader is known. */
   leader: string | null;
 }
 
 /**
- * A guard for `@UseGuards`: where this instance does not lead, an HTTP request is answered with 503, the leader's label
+ * A guard for `@UseGuards`: where this instance does not lead, an HTTP request is answered with 503, the leader's id
  * and `Retry-After`, and a microservice's message with an `RpcException` that says the same.
  *
  * @param name - the election's name; that of `forRoot` if absent
@@ -71,7 +71,7 @@ export function LeaderGuard(name?: string): Type<CanActivate> {
 }
 
 function refusalOf(election: Election): Refusal {
-  const leader = election.leader?.label ?? null;
+  const leader = election.leader?.id ?? null;
   const { name } = election.toJSON();
   return {
     statusCode: 503,

@@ -31,6 +31,11 @@ export interface LeaderStatusOptions {
   /** Who may see it, beside the application's global guards. */
   guards?: (CanActivate | Type<CanActivate>)[];
   /**
+   * Also shows error messages, lock keys, and members' labels and metadata. Default `true` if the page has `guards`. A
+   * global guard does not count, since it may admit every customer.
+   */
+  details?: boolean;
+  /**
    * Decorators for the page's controller, such as `[Public()]` to exempt it from a global guard. Their metadata is on both
    * the class and the handler. Guards that they add run after `guards`.
    */
@@ -46,9 +51,10 @@ interface Wrapped<T> {
 @Shared('LeaderStatusModule')
 @Module({})
 export class LeaderStatusModule {
-  /** The page at `path`, as this instance sees its elections. Whoever may open it sees every member's label and meta. */
+  /** The page at `path`, as this instance sees its elections. */
   static forRoot(options: LeaderStatusOptions): DynamicModule {
     const { path, election: name, guards = [], decorators = [] } = options;
+    const { details = guards.length > 0 } = options;
     const route = asText(path);
     if (/^\\?["'`]/.test(route))
       throw configError(`LeaderStatusModule: path is ${shown(path)}: write it without quotes`);
@@ -70,7 +76,7 @@ export class LeaderStatusModule {
         }
         // A lazily loaded module can add more.
         const others = () => this.registry.all().filter((it) => it !== election);
-        this.page = statusPageWith(election, name === undefined ? others : () => []);
+        this.page = statusPageWith(election, name === undefined ? others : () => [], details);
       }
 
       @Get()

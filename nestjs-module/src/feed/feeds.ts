@@ -96,11 +96,10 @@ export class Feeds {
     const failures: WorkFailure[] = [];
     for (const entry of this.entries.values()) {
       if (entry.election !== election) continue;
-      const { name, owner, isOwner, isFailing, progressAt, lastError } = entry.feed.status();
-      feeds.push({ name, owner: owner?.label ?? null, isFailing, progressAt });
+      const { name, owner, isOwner, isFailing, progressAt } = entry.feed.status();
+      feeds.push({ name, owner: owner?.id ?? null, isFailing, progressAt });
       if (!isOwner || !isFailing || entry.failures === 0) continue;
-      const error = lastError!.message.split('\n', 1)[0]!;
-      failures.push({ handler: entry.where, count: entry.failures, error });
+      failures.push({ handler: entry.where, count: entry.failures });
     }
     return { feeds, failures };
   }

@@ -12,11 +12,7 @@ export interface WorkFailure {
   readonly handler: string;
   /** Consecutive failures in this leadership. */
   readonly count: number;
-  /** The first line of the last error's message. */
-  readonly error: string;
 }
-
-const MESSAGE_MAX = 200;
 
 export class Failures {
   /** Keyed by object, because classes in different modules may have the same name. */
@@ -30,16 +26,15 @@ export class Failures {
 
   /** Logs and records what a supervisor reports. */
   report(source: object, where: string, problem: Problem): void {
-    this.record(source, where, problem.leadership, problem.error);
+    this.record(source, where, problem.leadership);
     this.logger.error(`${where} failed${outcomeOf(problem)}: ${reportOf(problem.error)}`);
   }
 
-  record(source: object, where: string, leadership: Leadership, error: unknown): void {
+  record(source: object, where: string, leadership: Leadership): void {
     if (!leadership.check()) return; // a late failure says nothing about the next leadership
     this.failing.set(source, {
       handler: where,
       count: (this.failing.get(source)?.count ?? 0) + 1,
-      error: messageOf(error).split('\n', 1)[0]!.slice(0, MESSAGE_MAX),
     });
   }
 
@@ -49,14 +44,5 @@ export class Failures {
 
   clearAll(): void {
     this.failing.clear();
-  }
-}
-
-/** The health check shows this, so it has none of the fields that the log has. Anything can be thrown, and a getter may throw. */
-function messageOf(error: unknown): string {
-  try {
-    return String(error instanceof Error ? error.message : error);
-  } catch {
-    return Object.prototype.toString.call(error);
   }
 }

@@ -136,7 +136,7 @@ export class Handlers {
       if (failed || !isLeaderWork) work.onError(error, 'handler', nameIn(where));
       if (failed) {
         work.failed();
-        this.failures.record(handler, where, argument as Leadership, error);
+        this.failures.record(handler, where, argument as Leadership);
       }
       this.logger.error(`${where}: ${reportOf(error)}${failed ? `\n${NOT_RESTARTED}` : ''}`);
     }

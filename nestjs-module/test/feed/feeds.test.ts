@@ -116,7 +116,7 @@ describe('@FeedQueue', () => {
     const { status, failures } = await owner.health();
     assert.deepEqual([status, failures[0].handler], ['down', '@FeedQueue on Broken.read']);
     assert.ok(failures[0].count >= 2);
-    assert.match(failures[0].error, /no source$/);
+    assert.doesNotMatch(JSON.stringify(await owner.health()), /no source/);
     const other = await standby.health();
     assert.deepEqual([other.failures, other.feeds[0].isFailing], [undefined, true]);
     isBroken = false;

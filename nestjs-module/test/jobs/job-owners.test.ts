@@ -93,7 +93,10 @@ describe('@LeaderCron on instances that differ', () => {
     for (const { app, service } of [leader, standby]) {
       assert.match(service.jobConflict!, /leader lacks "report".* lacks "yearly"/);
       const { it } = await app.get(LeaderHealthIndicator).check('it');
-      assert.deepEqual([it!.status, it!.jobConflict], ['degraded', service.jobConflict]);
+      assert.deepEqual(
+        [it!.status, it!.jobConflict],
+        ['degraded', 'The candidates have different jobs'],
+      );
     }
     assert.equal(leader.service.isLeader(), true);
   });

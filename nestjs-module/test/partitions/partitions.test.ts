@@ -149,7 +149,7 @@ describe('a group of partitions', () => {
     const check = app.get(LeaderHealthIndicator).check('it', { election: 'imports' });
     const { failures, ...rest } = (await check)['it']!;
     assert.deepEqual(rest, { status: 'up', connected: true, owned: 4 });
-    assert.deepEqual(failures, [{ handler, count: failures[0].count, error: 'bad event' }]);
+    assert.deepEqual(failures, [{ handler, count: failures[0].count }]);
   });
 
   it('logs a method that returns while it owns its partition, once', async () => {

@@ -63,7 +63,10 @@ describe('unrelated work', () => {
     assert.match(service.jobConflict!, /@WhileLeader on Producer\.produce.*candidate to false/);
     assert.deepEqual(logger.lines, [`warn ${name}: ${service.jobConflict}`]);
     const { it } = await app.get(LeaderHealthIndicator).check('it');
-    assert.deepEqual([it!.status, it!.jobConflict], ['degraded', service.jobConflict]);
+    assert.deepEqual(
+      [it!.status, it!.jobConflict],
+      ['degraded', 'The candidates have different jobs'],
+    );
     assert.equal(alike.service.jobConflict, null);
   });
 });

@@ -78,7 +78,7 @@ describe('@WhileLeader', () => {
     assert.ok(starts[3]! - starts[0]! >= 55, 'the delays are waited for');
     assert.equal(counted(name), 3);
     assert.deepEqual((await health(app)).failures, [
-      { handler: '@WhileLeader on Worker.work', count: 3, error: 'one add failed' },
+      { handler: '@WhileLeader on Worker.work', count: 3 },
     ]);
     finish();
     await sleep(100);
@@ -293,9 +293,7 @@ describe('a failed @OnElected handler', () => {
     assert.equal(counted(name), 1);
     const { status, role, failures } = await health(app);
     assert.deepEqual([status, role], ['up', 'leader']);
-    assert.deepEqual(failures, [
-      { handler: '@OnElected on Handler.elected', count: 1, error: 'one add failed' },
-    ]);
+    assert.deepEqual(failures, [{ handler: '@OnElected on Handler.elected', count: 1 }]);
     assert.equal((await health(app, { failing: 'degraded' })).status, 'degraded');
     assert.equal((await health(app, { failing: 'down' })).status, 'down');
     await assert.rejects(health(app, { failing: 'dead' }), { code: 'CONFIG' });

@@ -90,7 +90,8 @@ for line in sys.stdin:
     method, *arguments = json.loads(line)
     if method == "priorities":  # as the status page gets them
         rows = json.loads(election._handle.state())["members"]
-        heard["priorities"] = {row["label"]: row.get("priority", 0) for row in rows}
+        labels = {one.id: one.label for one in election.members()}
+        heard["priorities"] = {labels.get(row["id"]): row.get("priority", 0) for row in rows}
     elif method == "successions":
         heard[method] = [[one.label, one.reason, one.predecessor] for one in election.successions()]
     elif method != "state":

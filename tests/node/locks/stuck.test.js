@@ -20,7 +20,7 @@ const command = (...words) => promisify(execFile)(COMMAND, [...words, '--url', u
 after(() => rmSync(directory, { recursive: true, force: true }));
 
 async function listedBy(election) {
-  const server = createServer(statusPage(election)).listen(0, '127.0.0.1');
+  const server = createServer(statusPage(election, { details: true })).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const headers = { accept: 'text/event-stream' };
   const request = get(`http://127.0.0.1:${server.address().port}`, { headers });

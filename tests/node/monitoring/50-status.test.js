@@ -33,7 +33,7 @@ settings = json.loads(sys.argv[1])
 port = settings.pop("port")
 app = fastapi.FastAPI()
 with Election(**settings) as election:
-    app.mount("/leader", status.page(election))
+    app.mount("/leader", status.page(election, details=True))
     uvicorn.run(app, port=port, log_level="warning")`;
 
 describe('the status page', () => {
@@ -79,7 +79,7 @@ describe('the status page', () => {
 
     const election = await started(t, { ...place, label: 'web-2', meta: { version: '4.3' } });
     const server = fastify({ forceCloseConnections: true });
-    const serve = statusPage(election);
+    const serve = statusPage(election, { details: true });
     server.get('/leader', (request, reply) => {
       reply.hijack();
       serve(request.raw, reply.raw);
@@ -158,7 +158,9 @@ describe('the status page', () => {
     const first = await leading(t, { ...place, label });
     const second = await started(t, { ...place, label: '</script><h1>' });
     await Promise.all([first.stop(), second.whenLeader()]);
-    const server = createServer(statusPage(await started(t, { ...place, label: 'web-3' })));
+    const server = createServer(
+      statusPage(await started(t, { ...place, label: 'web-3' }), { details: true }),
+    );
     await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
     t.after(() => server.close().closeAllConnections());
 
@@ -181,7 +183,7 @@ describe('the status page', () => {
     const election = await leading(t, { name: 'reports', url: 'memory:', label: 'web-1' });
     await Promise.all([next(election, 'elected'), election.resign()]);
     assert.match(election.history().at(-1), /^\S+Z web-1 was elected again after it resigned$/);
-    const server = createServer(statusPage(election));
+    const server = createServer(statusPage(election, { details: true }));
     await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
     t.after(() => server.close().closeAllConnections());
 
@@ -198,7 +200,7 @@ describe('the status page', () => {
     const election = await leading(t, { name: 'nightly', url: 'memory:' });
     election.every('sweep', 300_000, () => {}, { retry: false });
     election.every('bill', '0 3 * * *', () => {}, { timeZone: 'UTC', retry: false });
-    const server = createServer(statusPage(election));
+    const server = createServer(statusPage(election, { details: true }));
     await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
     t.after(() => server.close().closeAllConnections());
 
@@ -218,7 +220,9 @@ describe('the status page', () => {
     await until(() => one.owned().length === 3, 'the first member owns all');
     await two.start();
     await until(() => two.owned().length === 1, 'the second member owns its share');
-    const server = createServer(statusPage(await started(t, { ...place, hidden: true })));
+    const server = createServer(
+      statusPage(await started(t, { ...place, hidden: true }), { details: true }),
+    );
     await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
     t.after(() => server.close().closeAllConnections());
 

@@ -114,12 +114,12 @@ def test_of_three_workers_one_leads(command, shared_redis, tmp_path):
     shared_redis.call("FLUSHALL")
     with Server(tmp_path, shared_redis.url, *command) as server:
         server.has(workers=3)
-        leader = server.observer.leader.label
+        leader = server.observer.leader
         answers = {}
         eventually(lambda: answers.update([(a := server.ask())[:1] + (a,)]) or len(answers) == 2)
-        assert leader.endswith(f":{answers[200][1]['pid']}")
-        assert (answers[503][1]["leader"], answers[503][2]) == (leader, "1")
-        assert leader in answers[503][1]["message"]
+        assert leader.label.endswith(f":{answers[200][1]['pid']}")
+        assert (answers[503][1]["leader"], answers[503][2]) == (leader.id, "1")
+        assert leader.id in answers[503][1]["message"]
         assert server.jobs() == [f"{answers[200][1]['pid']} ready"]
 
 

@@ -260,7 +260,7 @@ class StandIn(Calling):
     problems = successions
     work_failing = work_declare
 
-    def state(self, query: bytes = b"", /) -> str:
+    def state(self, query: bytes = b"", details: bool = False, /) -> str:
         return json.dumps({"name": self._name, **Status._make(self.status())._asdict()})
 
     def is_caught_up(self) -> bool:

@@ -277,13 +277,14 @@ static PyObject *text_of(irx_election *election, int (*read)(irx_election *, cha
 static PyObject *handle_state(PyObject *object, PyObject *args)
 {
     const char *query = "";
+    int details = 0;
     Py_ssize_t length = 0;
-    irx_election *election = irx__py_parsed(object, args, "|y#:state", &query, &length);
+    irx_election *election = irx__py_parsed(object, args, "|y#p:state", &query, &length, &details);
     if (!election) {
         return NULL;
     }
     char *text = NULL;
-    int code = irx_election_state_for(election, query, &text);
+    int code = irx_election_state_for(election, query, details, &text);
     return text_or_error(code, text);
 }
 

@@ -52,7 +52,7 @@ async function main() {
   const url = `redis://127.0.0.1:${store.port}`;
   const queue = new Queue('invoices', { connection: { url } });
   const elections = ['web-1', 'web-2'].map((label) => instance(label, url, queue));
-  const server = createServer(statusPage(elections[0])).listen(0, '127.0.0.1');
+  const server = createServer(statusPage(elections[0], { details: true })).listen(0, '127.0.0.1');
   try {
     await once(server, 'listening');
     for (const election of elections) await election.start();

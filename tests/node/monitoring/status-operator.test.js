@@ -6,7 +6,9 @@ const { execFileSync, spawn } = require('node:child_process');
 const { createServer } = require('node:http');
 const path = require('node:path');
 const { after, before, describe, it } = require('node:test');
+const { Queue } = require('bullmq');
 const { chromium } = require('playwright-core');
+const { feedQueue } = require('interrex/bullmq');
 const { statusPage } = require('interrex/status');
 const { LIMIT_MS, leading, until } = require('../support/elections.js');
 const states = require('../support/monitoring/states.js');
@@ -188,5 +190,32 @@ describe('an operator on the status page', () => {
     await send(states.broken);
     await shows(page, 'header', /\sweb-1 leads$/);
     assert.equal(await page.locator('#private').textContent(), '');
+  });
+
+  it("sees no feed's position, and no id that matches no member, while details are off", async (t) => {
+    const url = `redis://127.0.0.1:${store.port}`;
+    const election = await leading(t, { name: 'private', url, label: 'web-1' });
+    election.on('error', () => {});
+    const queue = new Queue('private', { connection: { url } });
+    t.after(() => queue.close());
+    const positions = { text: 'page-4711', number: 4711, bigint: 4711n };
+    for (const [name, position] of Object.entries(positions)) {
+      feedQueue(queue, election, { name }, async function* ({ after }) {
+        if (after === undefined) yield { position, jobs: [{ name: 'invoice', data: {} }] };
+        throw new Error('the source is down');
+      });
+    }
+    const lock = await election.lock('export');
+    const page = await newPage(t);
+
+    await page.goto(`http://127.0.0.1:${await serve(t, statusPage(election, { details: true }))}/`);
+    await shows(page, '#feeds', /(4711: the source is down[^]*on web-1[^]*){3}/);
+    await shows(page, '#locks', /export\s+web-1/);
+
+    await page.goto(`http://127.0.0.1:${await serve(t, statusPage(election))}/`);
+    await shows(page, '#feeds', /(Last error[^]*hidden[^]*){3}/);
+    assert.doesNotMatch(await page.locator('#feeds').innerText(), /position|4711|\bon /);
+    await shows(page, '#locks', /hidden\s+hidden/);
+    await lock.release();
   });
 });

@@ -1,6 +1,7 @@
 /* What is answered at which path. All of it is read from the election at that moment; nothing here
  * changes anything. */
 #include "base/json.h"
+#include "base/url_shown.h"
 #include "base/written.h"
 #include "cli/cli.h"
 #include "cli/http.h"
@@ -64,6 +65,14 @@ static int nothing(void *argument)
     return 200;
 }
 
+/* With details, `text` may hold a member's label. */
+static void write_finding(FILE *to, const char *kind, const char *text)
+{
+    char *masked = strstr(text, "://") ? irx__url_masked_copy(text) : strdup(text);
+    fprintf(to, "%s: %s\n", kind, masked ? masked : "***");
+    free(masked);
+}
+
 /* Where the background thread hangs nobody is answered, which whoever asks takes for a no. */
 static int tell_health(FILE *to, const cli_exposure *exposure)
 {
@@ -71,14 +80,14 @@ static int tell_health(FILE *to, const cli_exposure *exposure)
     fputs("it answers\n", to);
     irx_error conflict;
     if (irx_election_job_conflict(election, &conflict)) { /* still 200: a restart would not help */
-        fprintf(to, "degraded: %s\n",
-                exposure->details ? conflict.text : "the candidates have different jobs");
+        write_finding(to, "degraded",
+                      exposure->details ? conflict.text : "the candidates have different jobs");
     }
     irx__problems problems =
         irx__problems_of(election, exposure->details ? IRX__DETAILS : IRX__PUBLIC);
     for (size_t i = 0; i < problems.count; i++) {
         const irx__problem *problem = &problems.items[i];
-        fprintf(to, "%s: %s\n", irx__problem_kind_text(problem->kind), problem->name);
+        write_finding(to, irx__problem_kind_text(problem->kind), problem->name);
     }
     irx__problems_free(&problems);
     return irx__loop_call(election->loop, nothing, NULL);

@@ -16,6 +16,7 @@ from private_servers import LIMIT, eventually
 from interrex import Election, status
 
 from .command import Place
+from .test_http import Sidecar, sidecar
 
 SECRETS = ["secret-error", "secret-key", "secret-label", "secret-meta"]
 PATHS = ["/", "/leader", "/healthz", "/readyz", "/caught-up", "/metrics", "/events"]
@@ -98,6 +99,15 @@ def test_a_sidecar_on_loopback_or_with_the_flag(member, redis, words):
     with observer(redis, "--http", *words) as port:
         eventually(lambda: all(secret in answer(port, "/events") for secret in SECRETS))
         assert "hunter2" not in answer(port, "/events")
+
+
+def test_the_health_route_masks_a_url_in_a_label(redis):
+    place = Place(redis.url)
+    with place.running("--label", "amqp://app:hunter2@mq", "--http", "0") as process:
+        eventually(Sidecar(process).leads)
+        with sidecar(place, "--quiet", "sleep", "600") as worker:
+            eventually(lambda: "degraded" in worker.ask("/healthz")[1])
+            assert "the leader amqp://***@mq lacks" in worker.ask("/healthz")[1]
 
 
 CLIENT = """

@@ -24,6 +24,8 @@ from project import (
 )
 
 COMPILE = "interrex-compile --if-missing"
+# Without --force, npm edits no manifest whose devEngines names another tool, as pnpm 12's does.
+SET_FIELDS = "npm pkg set --force --loglevel=error"
 
 
 class Job(NamedTuple):
@@ -82,7 +84,7 @@ def fields_of(job: Job) -> list[str]:
 
 
 def add_script(execute: str) -> None:
-    run("npm", "pkg", "set", f"scripts.install={install_script()}")
+    run(*SET_FIELDS.split(), f"scripts.install={install_script()}")
     run(*execute.split(), *COMPILE.split())
 
 
@@ -111,7 +113,7 @@ def with_yarn(job: Job) -> None:
     if cache := output("yarn", "--silent", "cache", "dir"):
         shutil.rmtree(Path(cache, ".tmp"), ignore_errors=True)
     # In a member, `yarn add` locks a path that is wrong for the other members.
-    run("npm", "pkg", "set", *fields_of(job))
+    run(*SET_FIELDS.split(), *fields_of(job))
     run("yarn", "--cwd", str(job.top), "install")
     add_script("yarn run")
 
@@ -185,7 +187,7 @@ def check_poetry() -> None:
         check_python(python, "Run `poetry env use python3.11`")
 
 
-NODE, PYTHON, SCRIPT = "package.json", "pyproject.toml", "npm pkg set scripts.install={script}"
+NODE, PYTHON, SCRIPT = "package.json", "pyproject.toml", SET_FIELDS + " scripts.install={script}"
 TOOLS = {
     "npm": Tool(
         NODE,

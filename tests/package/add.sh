@@ -4,10 +4,21 @@
 # shellcheck disable=SC2317 # claim calls the functions
 # shellcheck source=lib.sh
 . "$(dirname "$0")/lib.sh"
-[ $# -gt 0 ] || set -- uv pip poetry npm pnpm yarn1 yarn4 {uv,npm,pnpm,yarn1,yarn4}-workspace django
+[ $# -gt 0 ] || set -- uv pip poetry npm npm12 pnpm pnpm12 yarn1 yarn4 {uv,npm,pnpm,yarn1,yarn4}-workspace django
 nestjs-module/smoke/locked.sh ../../tests/package/nest_git
 mkdir "$work/bin"
-ln -s "$root/tests/package/nest_git/node_modules/.bin/pnpm" "$work/bin/"
+tools=$root/tests/package/nest_git/node_modules
+# A folder that is named after version 12 gets it. npm 12 needs a newer Node.js.
+cat >"$work/bin/npm" <<SH
+#!/bin/sh
+case \$PWD in */npm12*) PATH="$tools/node-linux-$(node -p process.arch)/bin:\$PATH" exec "$tools/.bin/npm" "\$@" ;; esac
+exec "$(command -v npm)" "\$@"
+SH
+cat >"$work/bin/pnpm" <<SH
+#!/bin/sh
+case \$PWD in */pnpm12*) exec node "$tools/pnpm12/bin/pnpm.mjs" "\$@" ;; esac
+exec node "$tools/pnpm/bin/pnpm.cjs" "\$@"
+SH
 install_uv "$work/bin"
 "$work/bin/uv" venv --quiet "$work/poetry" && "$work/bin/uv" pip install --quiet --python "$work/poetry" poetry==2.5.4
 ln -s "$work/poetry/bin/poetry" "$work/bin/"
@@ -15,9 +26,9 @@ ln -s "$work/poetry/bin/poetry" "$work/bin/"
 cat >"$work/bin/yarn" <<SH
 #!/bin/sh
 version=4 && ! grep -qs 'lockfile v1' yarn.lock ../../yarn.lock || version=1
-exec node "$root/tests/package/nest_git/node_modules/yarn\$version/bin/yarn.js" "\$@"
+exec node "$tools/yarn\$version/bin/yarn.js" "\$@"
 SH
-chmod +x "$work/bin/yarn"
+chmod +x "$work"/bin/{npm,pnpm,yarn}
 export POETRY_VIRTUALENVS_IN_PROJECT=true YARN_GLOBAL_FOLDER=$work/yarn YARN_ENABLE_TELEMETRY=0 YARN_ENABLE_IMMUTABLE_INSTALLS=false
 PATH=$work/bin:$PATH
 # Every installation compiles the same sources in another folder.
@@ -27,7 +38,10 @@ clone interrex
 
 node_project() {
     printf '{\n\t"name": "shop",\n\t"version": "1.0.0",\n\t"scripts": { "install": "touch installed" }\n}\n' >package.json
-    "${1%[14]}" install
+    if [ "$1" = pnpm12 ]; then # its own manifest has a devEngines field, which rules out npm
+        rm package.json && pnpm init --init-type commonjs && pnpm pkg set scripts.install='touch installed' || return
+    fi
+    "${1%%[0-9]*}" install
     cat >job.js <<'JS'
 const election = new (require('interrex').Election)({ name: 'shop', url: 'memory:' });
 election.every('report', 1000, () => {
@@ -78,8 +92,8 @@ install_locked() {
     uv | django) uv sync --locked --no-cache --all-packages ;;
     pip) python -m venv .venv && .venv/bin/pip install --no-cache-dir -r requirements.txt ;;
     poetry) poetry install --no-root --no-cache ;;
-    npm) CC=false npm ci --cache "$work/empty-cache" ;;
-    pnpm) CC=false pnpm install --frozen-lockfile --store-dir "$work/empty-store" ;;
+    npm | npm12) CC=false npm ci --cache "$work/empty-cache" ;;
+    pnpm | pnpm12) CC=false pnpm install --frozen-lockfile --store-dir "$work/empty-$1" ;;
     yarn1) CC=false yarn install --frozen-lockfile --cache-folder "$work/empty-$1" ;;
     yarn4) CC=false YARN_GLOBAL_FOLDER=$work/empty-$1 yarn install --immutable ;;
     esac

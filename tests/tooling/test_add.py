@@ -234,6 +234,18 @@ def test_a_failed_installation_restores_the_files(add, tmp_path):
     assert ".tgz failed. The project's own files are as they were" in add(NODE)
 
 
+@pytest.mark.parametrize("tool", ["pnpm", "yarn"])
+def test_a_project_that_rules_out_npm_gets_the_script(add, tool, tmp_path):
+    write_program(tmp_path / "interrex/packaging/run", f': >"$DIST/interrex-{VERSION}.tgz"')
+    write_program(tmp_path / "bin/npm", f'exec "{shutil.which("npm")}" "$@"')
+    show = f"{shutil.which('cat')} package.json; exit 1"
+    answers = f"--version) echo 1.22.22 ;; exec | run) {show} ;;"
+    write_program(tmp_path / "bin" / tool, f"case $1 in {answers} esac")
+    said = add({"package.json": json.dumps({"devEngines": {"packageManager": {"name": tool}}})})
+    assert re.search(r'"install": ?"interrex-compile --if-missing"', said)
+    assert "EBADDEVENGINES" not in said
+
+
 @pytest.mark.parametrize(
     ("before", "line"),
     [

@@ -64,6 +64,11 @@ static void redis_parameters_that_do_not(void **state)
     must_refuse("redis://h?fmaily=4", "\"fmaily\"; did you mean family?");
     must_refuse("redis://h?maxConnections=4", "did you mean max_connections?");
     must_refuse("redis://h?heartbeat=secret", "settings are given as options");
+    must_refuse("redis://:secret@h?tls=true", "write rediss://");
+    must_refuse("redis://h?ssl=true", "write rediss://");
+    must_refuse("rediss://h?tls=true", "remove it");
+    must_refuse("redis+sentinel://a,b/main?tls=true", "write rediss://");
+    must_refuse("redis+quorum://a,b,c?tls=true", "write rediss://");
     must_refuse("redis://h?family=5", "family must be 4");
     must_refuse("redis://h?db=1&virtual_host=2", "two databases, 1 and 2");
     must_refuse("redis://h?password=secret&password=secret", "password is given twice");

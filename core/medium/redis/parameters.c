@@ -157,6 +157,9 @@ static int take_sentinel(const irx_url *url, const irx__url_parameter *parameter
                                  sizeof target->sentinel_password, error);
 }
 
+/* Libraries disagree on these switches, so one URL would be sealed for some of them only. */
+static const char USE_THE_SCHEME[] = "is not supported: remove it, and write rediss:// for TLS";
+
 const irx__url_parameter irx__redis_parameters[] = {
     IRX__URL_PLAIN("db", take_database),
     IRX__URL_PLAIN("virtual_host", take_database),
@@ -172,6 +175,8 @@ const irx__url_parameter irx__redis_parameters[] = {
     IRX__URL_PLAIN("ssl_certfile", take_pem),
     IRX__URL_PLAIN("ssl_keyfile", take_pem),
     IRX__URL_PLAIN("rejectUnauthorized", take_verification),
+    IRX__URL_REFUSED("tls", USE_THE_SCHEME),
+    IRX__URL_REFUSED("ssl", USE_THE_SCHEME),
     /* ioredis */
     IRX__URL_PASSED("autoResendUnfulfilledCommands"),
     IRX__URL_PASSED("autoResubscribe"),

@@ -18,9 +18,10 @@ static void a_run_is_recorded_with_its_outcome_and_duration(void **state)
     const request *r = ASK(.tick = 1);
     pass_time(70);
     assert_int_equal(end_request(r, IRX_JOB_FAILED), 0);
-    assert_true(page_has("{'a':{'outcome':'failed','tick':1,'at':1800000000000,'ms':70,'term':5,'"
-                         "attempt':1,'steps':[2,1],'error':{'tick':1,'at':1800000000070,'runner':'"
-                         "me'},'runner':'me'}}"));
+    assert_true(
+        page_has("{'a':{'outcome':'failed','tick':1,'at':1800000000000,'ms':70,'term':5,'"
+                 "attempt':1,'steps':[2,1],'runner':'me','error':{'tick':1,'at':1800000000070,"
+                 "'runner':'me'}}}"));
     assert_false(f.needs.is_busy);
     assert_int_equal(end_request(r, IRX_JOB_DONE), IRX_ESTATE);
     assert_true(is_declined(ASK(.tick = 1, .retry = true)));

@@ -223,7 +223,8 @@ static const row table[] = {
     JOB_GAUGE("interrex_job_last_success_tick", IRX__JOB_SUCCESS,
               "The job's latest tick whose run was done; absent before the first"),
     JOB_GAUGE("interrex_job_last_failure_timestamp_seconds", IRX__JOB_FAILURE,
-              "When the job last failed; absent before its first failure"),
+              "When the job last failed; absent before its first failure, and once a full ledger "
+              "has dropped it"),
     JOB_GAUGE("interrex_job_recent_failures", IRX__JOB_RECENT_FAILURES,
               "How many of the job's last 20 runs failed or were interrupted"),
     GAUGE("interrex_job_conflict", job_conflict,

@@ -41,7 +41,7 @@ def server() -> Iterator[PostgresServer]:
 def _fresh(server: PostgresServer, monkeypatch: pytest.MonkeyPatch, tmp_path: pathlib.Path) -> None:
     monkeypatch.setenv("HOME", str(tmp_path))
     server.say("""DROP TABLE IF EXISTS interrex_ledger, interrex_fences CASCADE;
-        DROP FUNCTION IF EXISTS interrex_fence, interrex_fenced""")
+        DROP ROUTINE IF EXISTS interrex_fence, interrex_fenced, interrex_run""")
 
 
 def lead(url: str) -> None:

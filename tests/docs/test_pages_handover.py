@@ -27,7 +27,10 @@ GROUPS = [it for it in LASTING if isinstance(it, Block) and "imports batch" in i
 FEEDS = [it for it in LASTING if isinstance(it, Block) and "read order" in it.text]
 OBSERVERS = [it for it in LASTING if isinstance(it, Block) and "candidate: false" in it.text]
 ELECTIONS = [it for it in LASTING if it not in GROUPS + FEEDS + OBSERVERS]
-PATIENT = {".mjs": ("url: ", "drainLimit: 600_000, "), ".py": ("url=", "drain_limit=600, ")}
+PATIENT = {
+    ".mjs": (r"new (Election|Partitions)\(\{", r"\g<0> drainLimit: 600_000,"),
+    ".py": ("url=", r"drain_limit=600, \g<0>"),
+}
 
 
 @contextlib.contextmanager
@@ -35,10 +38,11 @@ def running(program: Program) -> Iterator[pathlib.Path]:
     """Yields the file with its output. It must run until SIGTERM, and report no error."""
     folder = program.directory.parent
     for file in folder.glob("program.*"):
-        url, limit = PATIENT[file.suffix]
+        options, with_limit = PATIENT[file.suffix]
         text = file.read_text("utf-8").replace("'local:'", repr(program.server.url))
-        assert url in text
-        file.write_text(text.replace(url, limit + url, 1), "utf-8")
+        text, count = re.subn(options, with_limit, text, count=1)
+        assert count == 1
+        file.write_text(text, "utf-8")
     output, errors = folder / "output", folder / "errors"
     environment = {**os.environ, "PYTHONUNBUFFERED": "1", "INTERREX_URL": program.server.url}
     with output.open("a") as out, errors.open("a") as err:
@@ -80,6 +84,7 @@ def test_an_observer_keeps_working_when_the_leader_changes(source, shared_redis,
     program = Program(source, shared_redis, tmp_path)
     with running(program), Election(program.name, url=shared_redis.url):
         eventually(lambda: program.held() and program.has_had_effect())
+        eventually(program.held)  # the effect's job has taken the leadership for a moment
         with replaced(program):
             assert program.has_had_effect()
 

@@ -71,7 +71,7 @@ describe('the log', () => {
       const recoveries = () => logger.quiet.filter((line) => /is reachable again/.test(line));
       for (const outage of [1, 2]) {
         await election.whenLeader();
-        await election.refreshMembers(); // only an answer ends the outage before
+        await election.publish(outage).catch(() => {}); // any answer ends the outage before
         await server.kill();
         await until('both connections found it', foundByBoth(election));
         await until('it is told', () => outages(logger).length >= outage);

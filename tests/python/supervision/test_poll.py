@@ -2,8 +2,10 @@
 
 import asyncio
 import contextlib
+import gc
 import threading
 import time
+import weakref
 from datetime import timedelta
 from unittest.mock import AsyncMock
 
@@ -269,3 +271,25 @@ def test_the_next_event_loop_takes_the_poll_over(name):
 
     asyncio.run(run(1))
     asyncio.run(run(2))
+
+
+def test_a_poll_keeps_its_election_alive(name):
+    election = Election(name, **PLACE)
+    election.poll("due", HOUR, lambda _: None)
+    election.start()
+    known = weakref.ref(election)
+    del election
+    gc.collect()
+    assert known() is not None
+    known().stop()
+
+
+async def test_a_polls_task_keeps_its_election_alive(name):
+    election = aio.Election(name, **PLACE)
+    election.poll("due", HOUR, AsyncMock())
+    await election.start()
+    known = weakref.ref(election)
+    del election
+    gc.collect()
+    assert known() is not None
+    await known().stop()

@@ -57,12 +57,6 @@ async def _run(wait: Tasks, polls: Polls, poll: Poll) -> None:
                 await host.pause(None)
 
 
-async def _serve(wait: Tasks, polls: Polls, successive: Iterator[Poll]) -> None:
-    for poll in successive:
-        await Guard(f'{wait.life.name}: poll "{poll.name}"').await_run(_run, wait, polls, poll)
-        wait.life.status()  # raises once it is closed
-
-
 class TaskPolls(BaseElection):
     """The polls of `interrex.aio.Election`."""
 
@@ -96,7 +90,7 @@ class TaskPolls(BaseElection):
 
     def _start_polls(self) -> None:
         def begin(successive: Iterator[Poll]) -> Callable[[], bool]:
-            serving = _serve(self._wait, self._polls, successive)
+            serving = self._serve_polls(successive)
             # In a new context, because the caller may be inside leader work.
             task = contextvars.Context().run(
                 self._wait.spawn, serving, f"interrex-poll-{self._life.name}"
@@ -104,3 +98,11 @@ class TaskPolls(BaseElection):
             return lambda: not (task.done() or task.get_loop().is_closed())
 
         self._polls.serve(begin)
+
+    async def _serve_polls(self, successive: Iterator[Poll]) -> None:
+        """A method, so that the election outlives the application's last reference to it."""
+        wait = self._wait
+        for poll in successive:
+            guard = Guard(f'{wait.life.name}: poll "{poll.name}"')
+            await guard.await_run(_run, wait, self._polls, poll)
+            wait.life.status()  # raises once it is closed

@@ -48,15 +48,6 @@ def _run(wait: Threads, polls: Polls, poll: Poll) -> None:
                 host.pause(None)
 
 
-def _serve(wait: Threads, polls: Polls, successive: Iterator[Poll], ended: threading.Event) -> None:
-    try:
-        for poll in successive:
-            Guard(f'{wait.life.name}: poll "{poll.name}"').run(_run, wait, polls, poll)
-            wait.life.status()  # raises once it is closed
-    finally:
-        ended.set()
-
-
 class ThreadPolls(BaseElection):
     """The polls of `interrex.Election`."""
 
@@ -120,7 +111,17 @@ class ThreadPolls(BaseElection):
             name, ended = f"interrex-poll-{self._life.name}", threading.Event()
             # In a new context, because the caller may be inside leader work.
             run = contextvars.Context().run
-            run(spawn, name, _serve, self._wait, self._polls, successive, ended)
+            run(spawn, name, self._serve_polls, successive, ended)
             return lambda: not ended.is_set()
 
         self._polls.serve(begin)
+
+    def _serve_polls(self, successive: Iterator[Poll], ended: threading.Event) -> None:
+        """A method, so that the election outlives the application's last reference to it."""
+        wait = self._wait
+        try:
+            for poll in successive:
+                Guard(f'{wait.life.name}: poll "{poll.name}"').run(_run, wait, self._polls, poll)
+                wait.life.status()  # raises once it is closed
+        finally:
+            ended.set()

@@ -20,6 +20,7 @@ class Effect:
 
     said: str
     shows: Callable[[Redis, re.Match[str]], object] = lambda *_: True
+    repeat: Callable[[Redis], object] = lambda _: None  # gives the program its input again
 
     def is_there(self, output: str, port: int, term: int) -> bool:
         found = re.search(self.said, output, re.MULTILINE)
@@ -68,6 +69,7 @@ QUEUED = Effect(
         client.lrange("bull:emails:wait", 0, -1) == [f"remind-{found[1]}"]
         and not client.exists("due")
     ),
+    repeat=lambda client: client.zadd("due", {"1042": 0}),
 )
 CONSUMED = Effect(
     r"(?:^handling .*\n){3}", lambda client, _: published(client, "orders") == '{"next":3}'

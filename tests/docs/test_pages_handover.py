@@ -75,6 +75,8 @@ def test_a_leader_resigns_and_works_again_when_it_is_reelected(source, shared_re
         eventually(lambda: program.held() and program.has_had_effect())
         with replaced(program):
             output.write_text("")
+            with Redis(port=shared_redis.port) as client:
+                program.effect.repeat(client)
         eventually(lambda: program.held() and program.has_had_effect())
     assert program.vacated()
 

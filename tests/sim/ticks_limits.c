@@ -274,7 +274,8 @@ static void an_abort_reaches_a_runner_that_no_longer_leads(void **state)
     assert_true(abort_of(r) == IRX_ABORT_ABANDONED && !f.lock_cookie && f.needs.claims_pages);
 }
 
-enum { HOUR_MS = 3600000, DAY_MS = 24 * HOUR_MS };
+#define HOUR_MS INT64_C(3600000)
+#define DAY_MS (24 * HOUR_MS)
 
 static const request *ask_scheduled(irx_once_mode mode, irx_overlap overlap, int64_t period_ms)
 {

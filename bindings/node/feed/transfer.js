@@ -38,6 +38,8 @@ const { FeedStop } = require('./stop.js');
 /** A batch ends at any of these, so that it holds Redis up for milliseconds only. */
 const BATCH_MAX = 100;
 const BATCH_BYTES = 2 ** 20;
+/** Larger items fill a batch before there are `BATCH_MAX` of them. */
+const TURN_BYTES = BATCH_BYTES / BATCH_MAX;
 /** How often an idle feed reviews its source, and a full one looks for room. */
 const IDLE_POLL_MS = 1000;
 const FULL_POLL_MS = 100;
@@ -155,9 +157,7 @@ class Transfer {
       }
       this.#wakeWriter();
       if (!this.#hasRoom()) await this.#room();
-      // A large batch must not hold up the application, or the write that is on its way.
-      else if (this.#batch.entries.length > 0 && this.#batch.entries.length % BATCH_MAX === 0)
-        await nextTurn();
+      else if (this.#hasUsedTurn()) await nextTurn();
       if (signal.aborted) return;
     }
   }
@@ -228,6 +228,13 @@ class Transfer {
       'refused event gets a job only if you then seek to a position before it';
     this.stop = { cause, position: toJson(position), advice: 'To skip the refused event' };
     return new FeedStop(cause);
+  }
+
+  /** A large batch must not hold up the application, or the write that is on its way. */
+  #hasUsedTurn() {
+    const { entries } = this.#batch;
+    const last = entries.at(-1);
+    return last !== undefined && (entries.length % BATCH_MAX === 0 || last.bytes >= TURN_BYTES);
   }
 
   #hasRoom() {

@@ -21,6 +21,24 @@ const ABSENT = {
   ...{ waiting: 0, seek: 0, events: 0, starts: 0, untakenAt: null },
 };
 
+/** What BullMQ's SQL takes for an absent key, besides null. @type {Record<string, unknown>} */
+const DEFAULTS = {
+  id: '',
+  priority: 0,
+  delay: 0,
+  attempts: 1,
+  lifo: false,
+  addToWaitingChildren: false,
+};
+
+/** Most keys of a plain job have their defaults, and PostgreSQL need not parse them. @param {Record<string, unknown>} entry */
+function withoutDefaults(entry) {
+  for (const key in entry) {
+    if (entry[key] === null || entry[key] === DEFAULTS[key]) entry[key] = undefined;
+  }
+  return entry;
+}
+
 const unsupported = () => configError('this version of the queue adds jobs in an unsupported way');
 
 /** The jobs come back as the id of the first, so overlapping bulks cannot be confused. @param {string} command @param {string[]} params */
@@ -64,7 +82,12 @@ class PostgresStore {
     const register = `${key}:${encodeURIComponent(election)}`;
     this.#common = { key, register, election, queue: queue.name, maxWaiting, checksWorkers };
     this.#database = new Database(directly(backend), mayCreate);
-    const recording = overlay(backend, { run: record, query: () => Promise.reject(unsupported()) });
+    const recording = overlay(backend, {
+      run: record,
+      query: () => Promise.reject(unsupported()),
+      toBatchEntry: (/** @type {unknown[]} */ ...args) =>
+        withoutDefaults(backend.toBatchEntry(...args)),
+    });
     // The prototype's, because the queue may be a view, whose own method is fenced.
     this.#addBulk = Object.getPrototypeOf(queue).addBulk.bind(
       Object.create(queue, { backend: { value: recording } }),

@@ -200,3 +200,24 @@ it('the first start is kept until the first job', async (t) => {
   await write([2], '', 'second');
   assert.equal((await store.read()).createdAt, undefined);
 });
+
+// A feed leaves out the keys that have BullMQ's defaults. Few jobs and many take different functions of BullMQ.
+for (const count of [4, 40])
+  it(`stores an item of ${count} jobs as addBulk does`, async (t) => {
+    const options = [{}, { priority: 3, attempts: 2 }, { delay: 60_000 }, { lifo: true }];
+    const jobs = upTo(count).map((n) => jobOf(n, { timestamp: 1000, ...options[n % 4] }));
+    const [fed, plain] = [queueOf(t), queueOf(t)];
+    const feed = feedQueue(
+      fed,
+      await leaderOf(t),
+      { name: 'orders' },
+      counting(1, () => jobs),
+    );
+    await until(() => feed.status().position === 1, 'it is stored');
+    await plain.addBulk(jobs);
+    const rowsOf = ({ name }) =>
+      server.say(`SELECT to_jsonb(job) - 'queue' - 'seq' #- '{opts,interrex}' FROM job
+        WHERE queue = '${name}' ORDER BY seq`);
+    assert.equal((await numbersIn(fed)).length, count);
+    assert.equal(await rowsOf(fed), await rowsOf(plain));
+  });

@@ -26,6 +26,25 @@ static void a_member_that_returns_beside_a_pending_rival_keeps_looking(void **st
     assert_false(group.is_admitted);
 }
 
+static void a_pending_rival_that_leads_does_not_stop_a_member_whose_row_is_not_back(void **state)
+{
+    (void)state;
+    irx__peer rival = {.session = {0, 2}, .has_card = true, .is_rival = true, .is_present = true};
+    rival.card.is_pending = true;
+    irx__group group = {.peers = &rival, .peer_count = 1, .is_admitted = true};
+    const irx__group_facts facts = {.now_ns = 100 * SECOND,
+                                    .timeout_ns = SECOND,
+                                    .session = {0, 1},
+                                    .holder = rival.session,
+                                    .is_holder_alive = true,
+                                    .is_connected = true};
+    irx__group_admit(&group, &facts);
+    assert_true(group.is_admitted);
+    rival.card.is_pending = false;
+    irx__group_admit(&group, &facts);
+    assert_false(group.is_admitted);
+}
+
 static void a_long_timeout_does_not_hide_a_handler_that_fails_slowly(void **state)
 {
     (void)state;
@@ -66,6 +85,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_member_that_returns_beside_a_pending_rival_keeps_looking),
+        cmocka_unit_test(a_pending_rival_that_leads_does_not_stop_a_member_whose_row_is_not_back),
         cmocka_unit_test(a_long_timeout_does_not_hide_a_handler_that_fails_slowly),
         cmocka_unit_test(a_steady_timeout_does_not_lengthen_the_waits_that_protect_no_lease),
     };

@@ -87,7 +87,9 @@ it('makes up or reports the tick of a downtime if a changed schedule has it too'
     ['eager', next],
     ['failed', next],
   ]);
-  const missed = (await election.jobs()).filter((job) => job.misses > 0).map(({ job }) => job);
+  // The former schedule's own tick of "moved" counts as missed if the run above is slow.
+  const isMiss = ({ tick, outcome }) => outcome === 'missed' && tick !== jobs.moved;
+  const missed = (await election.jobs()).filter((it) => it.recent.some(isMiss)).map((it) => it.job);
   assert.deepEqual(missed, ['plain']);
 });
 

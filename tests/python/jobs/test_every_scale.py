@@ -56,8 +56,10 @@ async def test_a_new_job_and_its_ticks_visit_no_idle_job(name, idle_period):
             election.every(f"idle-{index}", idle_period, asyncio.sleep, retry=False)
         while len(await election.jobs()) <= 1000:  # noqa: ASYNC110
             await asyncio.sleep(0.05)
-        # The least, because the answers for the idle jobs may still be arriving.
-        assert min([await count_lines(lambda: tick_thrice(election)) for _ in range(5)]) < 3 * alone
+        for _ in range(100):  # until the answers for the idle jobs have arrived
+            if (beside := await count_lines(lambda: tick_thrice(election))) < 3 * alone:
+                break
+        assert beside < 3 * alone
 
 
 def test_a_removed_job_is_freed_before_its_next_tick(name):

@@ -91,6 +91,9 @@ it('makes up or reports the tick of a downtime if a changed schedule has it too'
   const isMiss = ({ tick, outcome }) => outcome === 'missed' && tick !== jobs.moved;
   const missed = (await election.jobs()).filter((it) => it.recent.some(isMiss)).map((it) => it.job);
   assert.deepEqual(missed, ['plain']);
+  for (const { job, misses, recent } of await election.jobs()) {
+    assert.equal(misses, recent.filter(({ outcome }) => outcome === 'missed').length, job);
+  }
 });
 
 for (const period of [100, YEAR])

@@ -4,6 +4,7 @@ import asyncio
 import gc
 import sys
 import threading
+import uuid
 import weakref
 
 import pytest
@@ -14,6 +15,7 @@ from interrex._jobs.once import Once
 from interrex._jobs.period_agenda import Agenda
 from interrex._jobs.period_plan import Plan
 from interrex._jobs.period_timers import Timers
+from interrex._member.lead_aio import Body
 
 YEAR_S = 365 * 86_400
 
@@ -40,8 +42,9 @@ async def count_lines(fn):
 
 
 async def tick_thrice(election):
+    """Under a new name, because a job that returns first makes up the ticks of its absence."""
     runs = asyncio.Queue()
-    job = election.every("busy", 0.05, runs.put, retry=False)
+    job = election.every(f"new-{uuid.uuid4()}", 0.05, runs.put, retry=False)
     for _ in range(3):
         await runs.get()
     job.stop()
@@ -141,3 +144,20 @@ async def test_a_new_job_and_its_ticks_visit_no_busy_job(name, state):
             job.stop()
         may_end.set()
         assert least < 2 * alone
+
+
+async def test_a_warning_that_is_no_abort_visits_no_run(name, monkeypatch):
+    visits = []
+    monkeypatch.setattr(Body, "cancel_if_aborted", lambda body: visits.append(body))
+
+    async def fail(_):
+        raise OSError("down")
+
+    async with asyncio.timeout(90), aio.Election(name, url="memory:", **LASTING) as election:
+        async with election.lead():
+            events = election.events()
+            election.every("fails", 0.05, fail, attempts=2, retry_delay=0.01)
+            async for event in events:
+                if event.kind == "warning":
+                    break
+            assert (event.error.code, visits) == ("HANDLER_FAILED", [])

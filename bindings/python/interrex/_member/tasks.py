@@ -40,6 +40,12 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
+def _may_follow_abort(event: Event) -> bool:
+    """Whether this is the warning of an aborted run, or of a queue that may have dropped one."""
+    code = event.error.code if event.error else None
+    return event.kind == "warning" and code in ("CANCELLED", "OVERFLOW")
+
+
 class Body(Protocol):
     """A piece of leader work that has to hear of the end of its leadership."""
 
@@ -303,7 +309,7 @@ class Tasks:
                 if kind in ("overdue", "defeated") and token:
                     for body in list(self.bodies):
                         body.leadership_over(Token(*token))
-                elif isinstance(event, Event) and event.kind == "warning":  # one follows each abort
+                elif isinstance(event, Event) and _may_follow_abort(event):
                     for body in list(self.bodies):
                         body.cancel_if_aborted()
             if self.is_here():  # a backlog waits for a pulse after each run that it grants

@@ -82,9 +82,10 @@ export interface ScheduleOptions extends Omit<RunOnceOptions, 'next' | 'signal'>
 
 /** A scheduled job says whether it may be repeated, because neither answer is safe for every job. */
 export type Repetition<Text = string> =
+  | { attempts: number | Text; retry?: true | Text | undefined }
   | { retry: true | Text }
-  | { retry: boolean | Text; attempts?: undefined }
-  | { attempts: number | Text; retry?: true | Text | undefined };
+  // The compiler's error names the last member.
+  | { retry: boolean | Text; attempts?: undefined };
 
 export type EveryOptions = ScheduleOptions & Repetition;
 

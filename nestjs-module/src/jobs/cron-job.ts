@@ -28,12 +28,6 @@ interface CronState {
   readonly waitForCompletion?: boolean;
 }
 
-/**
- * The ledger keeps a job's record and its pause under its name. A method that several providers inherit needs a function,
- * which gets the provider, as in `(it: Sync) => it.region`.
- */
-export type JobName = string | ((instance: never) => string);
-
 /** What `@LeaderCron` and `LeaderScheduler` both take. */
 export interface CommonOptions<Text> extends Omit<ScheduleOptions, 'catchUp' | 'overlap'> {
   /** The election's name; that of `forRoot` if absent. */

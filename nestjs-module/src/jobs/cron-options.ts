@@ -9,7 +9,8 @@ import {
   unclearRepetition,
   unmetNeed,
 } from 'interrex/internal';
-import type { CommonOptions, JobName } from './cron-job.js';
+import type { CommonOptions } from './cron-job.js';
+import type { JobName } from './job-name.js';
 import { asBoolean, asName, asNumber, asText, booleanOf, shown } from '../common/settings.js';
 
 export type CronOptions = NonNullable<Parameters<typeof Cron>[1]>;

@@ -1,10 +1,10 @@
 /** `@LeaderInterval`: a job that is due once per period. Neither its code nor its types may need `@nestjs/schedule`. */
 import type { Repetition, ScheduleOptions } from 'interrex';
 import { jobOptionNames, Period } from 'interrex/internal';
-import type { JobName } from './cron-job.js';
 import { badArgument, jobOptionsOf } from './cron-options.js';
 import type { AsyncMethodDecorator } from '../common/decorators.js';
 import { decorateJob } from './job-decorator.js';
+import type { JobName } from './job-name.js';
 import { asNumber, refuseUnknown, shown } from '../common/settings.js';
 
 const OWN_OPTIONS = ['name', 'election', 'passRun', 'disabled', 'waitForCompletion'];

@@ -374,7 +374,7 @@
     X(TICK_OWED_ATTEMPT, "with retry, an unfinished tick is owed")                                 \
     X(TICK_OWED_WAITING, "with wait, so is every tick within grace or behind a run")               \
     X(TICK_OWED_CATCH_UP, "with catchUp, so is the latest tick")                                   \
-    X(TICK_CARRIES_OVER, "a changed schedule takes over the next tick, if it has that too")        \
+    X(TICK_CARRIES_OVER, "a changed schedule makes up for what the former one has missed")         \
     X(TICK_OWED_FIRST, "later ticks wait until the owed ones are asked for")                       \
     X(TICK_OWED_CLOCK, "a tick is owed even if its timer does not fire")                           \
     X(TICK_KEEPS_PLACE, "a job that is removed keeps its schedule and its next tick")              \

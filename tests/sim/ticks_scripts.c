@@ -156,12 +156,22 @@ static void nothing_is_made_up_for_a_new_or_changed_schedule(void **state)
     irx_once once = {.tick = 100, .next = 200, .schedule = "r", .mode = IRX_ONCE_CATCH_UP};
     assert_int_equal(outcome(0, once)->attempt, 0);
     assert_int_equal(outcome(0, once)->attempt, 0);
-    once = (irx_once){.tick = 500, .next = 600, .schedule = "s", .mode = IRX_ONCE_CATCH_UP};
+    once = (irx_once){.tick = 199, .next = 600, .schedule = "s", .mode = IRX_ONCE_CATCH_UP};
     assert_int_equal(outcome(0, once)->attempt, 0);
     assert_int_equal(w.reports, 0);
     once = (irx_once){.tick = 700, .next = 800, .schedule = "s", .mode = IRX_ONCE_ANNOUNCE};
     assert_int_equal(outcome(0, once)->attempt, 0);
     assert_non_null(strstr(w.report, "tick 600 was missed, as were any others up to 700"));
+}
+
+static void a_changed_schedule_makes_up_for_a_tick_that_the_former_one_missed(void **state)
+{
+    (void)state;
+    irx_once once = {.tick = 100, .next = 200, .schedule = "r", .mode = IRX_ONCE_CATCH_UP};
+    assert_int_equal(outcome(0, once)->attempt, 0);
+    once = (irx_once){.tick = 500, .next = 600, .schedule = "s", .mode = IRX_ONCE_CATCH_UP};
+    assert_int_equal(outcome(0, once)->attempt, 1);
+    assert_non_null(strstr(w.report, "tick 200 was missed, as were any others before 500"));
 }
 
 static void a_value_that_is_no_ledger_is_left_alone(void **state)
@@ -266,6 +276,7 @@ int run_scripted_worlds(void)
         SCRIPT(a_page_that_504ac8a_filled_still_takes_ticks),
         SCRIPT(a_full_page_loses_its_steps_before_its_runners),
         SCRIPT(nothing_is_made_up_for_a_new_or_changed_schedule),
+        SCRIPT(a_changed_schedule_makes_up_for_a_tick_that_the_former_one_missed),
         SCRIPT(a_value_that_is_no_ledger_is_left_alone),
         SCRIPT(a_timeout_names_its_cause),
         SCRIPT(a_run_that_outlasts_a_stop_is_reported_by_the_successor),

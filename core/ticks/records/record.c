@@ -28,10 +28,11 @@ bool irx__tick_same_schedule(const irx__occurrence *due, const irx__tick_record 
     return !due->schedule || (record->schedule && strcmp(due->schedule, record->schedule) == 0);
 }
 
-/* A brief record cannot show that the tick has since started under the other schedule. */
+/* The recorded schedule has missed a tick, so this one of another schedule takes its place. A brief record
+ * cannot show that the tick has since started under the other schedule. */
 bool irx__tick_carries_over(const irx__tick_record *record, int64_t tick)
 {
-    return record->schedule && !record->is_brief && record->next > 0 && record->next == tick &&
+    return record->schedule && !record->is_brief && record->next > 0 && record->next <= tick &&
            IRX__RULE(TICK_CARRIES_OVER);
 }
 

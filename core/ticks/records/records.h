@@ -24,7 +24,7 @@ bool irx__tick_is_time(int64_t tick);
 /* The latest tick that was started or skipped. */
 int64_t irx__tick_last(const irx__tick_record *record);
 bool irx__tick_same_schedule(const irx__occurrence *due, const irx__tick_record *record);
-/* Is this tick of any schedule also the next one of the recorded schedule? Texts may differ for the same ticks. */
+/* Was the recorded schedule's next tick due by this tick of another? Texts may differ for the same ticks. */
 bool irx__tick_carries_over(const irx__tick_record *record, int64_t tick);
 /* The schedule is the recorded one, or this tick carries over from that. */
 bool irx__tick_continues(const irx__occurrence *due, const irx__tick_record *record);

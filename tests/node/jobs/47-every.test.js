@@ -68,13 +68,13 @@ it('makes up a tick from before its start only with catchUp', async (t) => {
   assert.deepEqual(ran, [['eager', next]]);
 });
 
-it('makes up or reports the tick of a downtime if a changed schedule has it too', async (t) => {
+it('makes up or reports the ticks of a downtime in which the schedule has changed', async (t) => {
   const name = freshName();
   const [ran, warnings] = [[], []];
   const next = Math.floor(Date.now() / YEAR) * YEAR;
   const election = member(t, name).on('warning', ({ message }) => warnings.push(message));
   await election.start();
-  const jobs = { moved: next + 1, plain: next, eager: next, failed: next };
+  const jobs = { moved: next + 1, plain: next, eager: next, failed: next, long: next - 2 * YEAR };
   for (const [job, due] of Object.entries(jobs)) {
     const earlier = { next: due, [Symbol.for('interrex.scheduler')]: { schedule: 'yearly' } };
     const work = () => assert.notEqual(job, 'failed');
@@ -82,17 +82,20 @@ it('makes up or reports the tick of a downtime if a changed schedule has it too'
     election.every(job, YEAR, ({ tick }) => ran.push([job, tick]), { retry: job !== 'plain' });
   }
   await until(async () => (await election.jobs()).every((job) => job.next === next + YEAR));
-  await until(() => ran.length > 1 && warnings.some((text) => /"plain".*missed/.test(text)));
+  await until(() => ran.length > 2 && warnings.some((text) => /"plain".*missed/.test(text)));
+  await until(() => warnings.some((text) => /"long".*missed/.test(text)));
   assert.deepEqual(ran.sort(), [
     ['eager', next],
     ['failed', next],
+    ['long', next],
   ]);
   // The former schedule's own tick of "moved" counts as missed if the run above is slow.
   const isMiss = ({ tick, outcome }) => outcome === 'missed' && tick !== jobs.moved;
   const missed = (await election.jobs()).filter((it) => it.recent.some(isMiss)).map((it) => it.job);
-  assert.deepEqual(missed, ['plain']);
+  assert.deepEqual(missed.sort(), ['long', 'plain']);
   for (const { job, misses, recent } of await election.jobs()) {
-    assert.equal(misses, recent.filter(({ outcome }) => outcome === 'missed').length, job);
+    const gaps = recent.filter(({ outcome }) => outcome === 'missed').length;
+    assert.equal(misses, job === 'long' ? 2 : gaps, job);
   }
 });
 

@@ -75,7 +75,8 @@ const CONTEXT = `
   declare const election: Election, queue: import('bullmq').Queue, redis: import('ioredis').Redis;
   declare const pool: import('interrex/sources').OutboxPool, source: import('interrex/sources').StreamSource;
   type Work = (...given: unknown[]) => Promise<void>;
-  declare const nightly: Work, poll: Work, sendReport: Work, charge: Work;
+  declare const nightly: Work, poll: Work, sendReport: Work, charge: Work, remind: Work;
+  declare const due: () => Promise<string[]>;
 `;
 
 test('the examples arrive whole in an editor, and compile', () => {

@@ -3,7 +3,7 @@
 # file in core/, and share the lists core/third_party.txt (hiredis, libev and so on) and core/flags.txt.
 cmake_minimum_required(VERSION 3.22)
 # After a change of the version, run scripts/copy_version.py.
-project(interrex VERSION 0.9.0 DESCRIPTION "Leader election" LANGUAGES C)
+project(interrex VERSION 0.10.0 DESCRIPTION "Leader election" LANGUAGES C)
 
 # At home are those who work on it; not an application that contains it, nor who has the published sources.
 set(at_home OFF)

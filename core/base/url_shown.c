@@ -221,14 +221,108 @@ bool irx__url_show(const char *text, const irx__url_parameter *known, char *show
     return w.doubtful;
 }
 
+/* ---- within another URL, or JSON ------------------------------------------------------------- */
+
+enum { BACKSLASHES_MAX = 7 /* JSON in JSON in JSON */ };
+
+/* The delimiter with which `text` begins, also as %2F, %252F, \/ or \u002f; else its first byte. */
+static char unescaped(const char *text, size_t *length)
+{
+    const char *at = text;
+    int byte = -1;
+    if (*at == '%') {
+        for (at++; strncmp(at, "25", 2) == 0;) {
+            at += 2;
+        }
+        byte = irx__hex_byte(at);
+        *length = (size_t)(at - text) + 2;
+    } else if (*at == '\\') {
+        while (*at == '\\' && at - text < BACKSLASHES_MAX) {
+            at++;
+        }
+        const bool is_code = strncmp(at, "u00", 3) == 0;
+        byte = is_code ? irx__hex_byte(at + 3) : *at == '/' ? '/' : -1;
+        *length = (size_t)(at - text) + (is_code ? 5 : 1);
+    }
+    if (byte > 0 && strchr(":/@?&=", byte)) {
+        return (char)byte;
+    }
+    *length = 1;
+    return *text;
+}
+
+/* The length of the "://" with which `text` begins, in any spelling, or 0. */
+static size_t slashes_length(const char *text)
+{
+    size_t total = 0;
+    for (const char *wanted = "://"; *wanted; wanted++) {
+        size_t length;
+        if (unescaped(text + total, &length) != *wanted) {
+            return 0;
+        }
+        total += length;
+    }
+    return total;
+}
+
+bool irx__url_occurs_in(irx__span text)
+{
+    for (size_t i = 0; i < text.length; i++) {
+        if (slashes_length(text.text + i) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Room for `length` bytes once they are masked: "&=" becomes "&=***". */
+static size_t masked_size(size_t length)
+{
+    return 3 * length + 8;
+}
+
+/* Writes a word, and masks it from its first escaped "://" on. That keeps its spelling, or masking the
+ * result again would find a plain URL and hide the whole word. */
+static void put_escaped(writer *w, const char *word)
+{
+    const char *slashes = word;
+    while (*slashes && slashes_length(slashes) <= strlen("://")) {
+        slashes++;
+    }
+    const char *rest = slashes + slashes_length(slashes);
+    put(w, word, (size_t)(rest - word));
+    if (!*rest) {
+        return;
+    }
+    char *url = calloc(strlen(slashes) + 1, 1);
+    writer masked = {.size = masked_size(strlen(slashes))};
+    masked.text = calloc(masked.size, 1);
+    if (url && masked.text) {
+        for (size_t used = 0, length; *slashes; slashes += length) {
+            url[used++] = unescaped(slashes, &length);
+        }
+        put_url(&masked, url, NULL);
+        const char *shown = strcmp(masked.text, url) == 0 ? rest : masked.text + strlen("://");
+        put(w, shown, strlen(shown));
+    } else {
+        put_mask(w);
+    }
+    free(url);
+    free(masked.text);
+}
+
 /* ---- within a message ------------------------------------------------------------------------ */
 
 /* The whole word is masked before it is cut, because a cut could remove the '@' behind a password. */
 static void put_word(writer *w, irx__span word)
 {
     char *copy = calloc(word.length + 1, 1);
-    if (!copy) {
+    writer plain = {.size = masked_size(word.length)};
+    plain.text = calloc(plain.size, 1);
+    if (!copy || !plain.text) {
         put_mask(w);
+        free(copy);
+        free(plain.text);
         return;
     }
     size_t length = word.length;
@@ -237,12 +331,14 @@ static void put_word(writer *w, irx__span word)
     }
     memcpy(copy, word.text, length);
     if (strstr(copy, "://")) {
-        put_url(w, copy, NULL);
+        put_url(&plain, copy, NULL);
     } else {
-        put_plain(w, (irx__span){copy, length});
+        put_plain(&plain, (irx__span){copy, length});
     }
+    put_escaped(w, plain.text);
     put(w, word.text + length, word.length - length);
     free(copy);
+    free(plain.text);
 }
 
 void irx__url_show_within(const char *text, char *shown, size_t size)
@@ -263,7 +359,7 @@ void irx__url_show_within(const char *text, char *shown, size_t size)
 
 char *irx__url_masked_copy(const char *text)
 {
-    const size_t size = text ? 3 * strlen(text) + 8 : 0; /* "&=" becomes "&=***" */
+    const size_t size = text ? masked_size(strlen(text)) : 0;
     char *shown = text ? malloc(size) : NULL;
     if (shown) {
         irx__url_show_within(text, shown, size);

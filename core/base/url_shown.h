@@ -13,7 +13,9 @@ enum { IRX__PORT_DIGITS = 5 };
  * the size of `shown`. True if the URL is `doubtful` (url.h). */
 bool irx__url_show(const char *text, const irx__url_parameter *known, char *shown, size_t size);
 
-/* Writes a message as one line, with each URL in it masked like that. Cut to the size of `shown`. */
+/* Whether a URL's "://" begins in this part of a terminated text, also percent-encoded or escaped as in JSON. */
+bool irx__url_occurs_in(irx__span text);
+/* Writes a message as one line, with each such URL in it masked. Cut to the size of `shown`. */
 void irx__url_show_within(const char *text, char *shown, size_t size);
 /* The same as a whole copy, to be freed. Null for null, or without memory. */
 char *irx__url_masked_copy(const char *text);

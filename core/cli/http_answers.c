@@ -68,7 +68,8 @@ static int nothing(void *argument)
 /* With details, `text` may hold a member's label. */
 static void write_finding(FILE *to, const char *kind, const char *text)
 {
-    char *masked = strstr(text, "://") ? irx__url_masked_copy(text) : strdup(text);
+    const bool has_url = irx__url_occurs_in((irx__span){text, strlen(text)});
+    char *masked = has_url ? irx__url_masked_copy(text) : strdup(text);
     fprintf(to, "%s: %s\n", kind, masked ? masked : "***");
     free(masked);
 }

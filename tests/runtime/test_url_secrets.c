@@ -1,12 +1,17 @@
 /* For any password, in any place of any scheme's URL, encoded or not: no piece of it is in the URL as
  * it is shown, or in a refusal. URLs are only parsed here: nothing is resolved or connected to.
  * tests/cli/test_secrets.py does the same with servers and bindings. */
+#include "base/json.h"
+#include "base/url_shown.h"
+#include "base/written.h"
 #include "cmocka_all.h"
+#include "features/status/redaction.h"
 #include "medium/postgres/libpq/place.h"
 #include "medium/postgres/target.h"
 #include "medium/registry.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { PASSWORDS = 400, PIECES_MAX = 4, PIECE_SIZE = 8, TEXT_MAX = 512 };
@@ -158,6 +163,90 @@ static void no_piece_of_a_password_is_shown(void **state)
     }
 }
 
+/* How a URL is written inside another URL, or in JSON. */
+static const struct {
+    const char *escaped; /* besides the space, which would end the word */
+    const char *format;
+} SPELLINGS[] = {
+    {":/@?&=#%+,;[]\"", "%%%02X"},
+    {":/@?&=#%+,;[]\"", "%%%02x"},
+    {":@?&=#%", "%%%02X"},
+    {":/@?&=#%", "%%25%02X"},
+    {"/\"", "\\%c"},
+    {"/\"", "\\\\\\%c"},
+    {"/&=@", "\\u%04x"},
+};
+
+static void spell(char *text, const char *url, size_t spelling)
+{
+    for (; *url; url++) {
+        const char *format = *url == ' ' ? "%%%02X"
+                             : strchr(SPELLINGS[spelling].escaped, *url)
+                                 ? SPELLINGS[spelling].format
+                                 : "%c";
+        text += snprintf(text, sizeof "\\u0000", format, *url);
+    }
+}
+
+static void page_must_hide(const password *secret, const char *message)
+{
+    irx__written json, shown;
+    FILE *to = irx__written_begin(&json);
+    irx__json_text(to, message, strlen(message));
+    assert_true(irx__written_end(&json, to));
+    to = irx__written_begin(&shown);
+    irx__redact(to, json.text, true);
+    assert_true(irx__written_end(&shown, to));
+    assert_true(irx__json_valid(shown.text, shown.length));
+    must_hide(secret, message, shown.text);
+    free(json.text);
+    free(shown.text);
+}
+
+static void no_piece_of_a_password_in_an_escaped_url_is_shown(void **state)
+{
+    static const char *const urls[] = {"redis://u:$@h", "https://$@h/a", "redis://h/1?password=$",
+                                       "https://h/a?page=2&token=$"};
+    static const char *const messages[] = {"$", "GET /login?next=$ failed", "{\"url\":\"$\"}",
+                                           "https://proxy/$: 502", "https://app/?next=$&a=b"};
+    (void)state;
+    for (uint64_t seed = 1; seed <= PASSWORDS; seed++) {
+        const password secret = password_of(seed);
+        for (size_t i = 0; i < sizeof SPELLINGS / sizeof *SPELLINGS; i++) {
+            char url[TEXT_MAX], spelled[4 * TEXT_MAX], message[5 * TEXT_MAX], shown[5 * TEXT_MAX];
+            const size_t form = seed % (sizeof urls / sizeof *urls);
+            fill(url, urls[form], secret.raw, form > 0 || seed % 8 == 0);
+            spell(spelled, url, i);
+            for (size_t j = 0; j < sizeof messages / sizeof *messages; j++) {
+                const size_t head = strcspn(messages[j], "$");
+                snprintf(message, sizeof message, "%.*s%s%s", (int)head, messages[j], spelled,
+                         messages[j] + head + 1);
+                irx__url_show_within(message, shown, sizeof shown);
+                must_hide(&secret, message, shown);
+                page_must_hide(&secret, message);
+            }
+        }
+    }
+}
+
+/* A stored error is masked again when it is shown. */
+static void an_escaped_url_keeps_its_host_however_often_it_is_masked(void **state)
+{
+    static const char *const cases[][2] = {
+        {"GET /a?next=redis%3A%2F%2Fu%3Ap%40h%2F1 failed",
+         "GET /a?next=redis%3A%2F%2F***@h/1 failed"},
+        {"\"redis:\\/\\/u:p@h\"", "\"redis:\\/\\/***@h\""},
+        {"/a?next=https%3A%2F%2Fh%2Fb", "/a?next=https%3A%2F%2Fh%2Fb"},
+        {"100% of C:\\a, %3A%2", "100% of C:\\a, %3A%2"},
+    };
+    (void)state;
+    for (size_t i = 0; i < 2 * sizeof cases / sizeof *cases; i++) {
+        char shown[TEXT_MAX];
+        irx__url_show_within(cases[i / 2][i % 2], shown, sizeof shown);
+        assert_string_equal(shown, cases[i / 2][1]);
+    }
+}
+
 /* Masking must leave enough to find the mistake. */
 static void refusals_name_the_cause(void **state)
 {
@@ -197,6 +286,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_piece_of_a_password_is_shown),
+        cmocka_unit_test(no_piece_of_a_password_in_an_escaped_url_is_shown),
+        cmocka_unit_test(an_escaped_url_keeps_its_host_however_often_it_is_masked),
         cmocka_unit_test(refusals_name_the_cause),
         cmocka_unit_test(a_url_too_long_to_encode_is_refused),
     };

@@ -7,13 +7,16 @@
  */
 const LOGIN =
   /:\/\/(?!(?<=postgres(?:ql)?:\/\/)[\w.-]+@[^\s@]*(?!\S))(?:[^\s/:"?#]*:(?!\d{1,5}[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@/g;
+/** The same inside another URL, or in JSON. */
+const ESCAPED_LOGIN =
+  /((?!:\/\/)(?::|%(?:25)?3A)(?:\\{0,7}\/|%(?:25)?2F){2})[^\s"]{0,4096}(@|%(?:25)?40)/gi;
 /** In a query or a connection string. A keyword argument in a line of source is left alone. */
 const SECRET_PARAMETER =
-  /((?:[?&][\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)|(?<!\(|, )(?:password|pwd|secret))=)(?:'[^'\n]*'|"[^"\n]*"|[^\s&"']+)/gi;
+  /((?:(?:[?&]|%3F|%26)[\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)|(?<!\(|, )(?:password|pwd|secret))(?:=|%3D))(?:'[^'\n]*'|"[^"\n]*"|[^\s&"']+)/gi;
 
-/** @param {string} text */
+/** A parameter may be a secret, or a URL with one. @param {string} text */
 function maskedParameters(text) {
-  return text.replace(SECRET_PARAMETER, '$1***');
+  return text.replace(ESCAPED_LOGIN, '$1***$2').replace(SECRET_PARAMETER, '$1***');
 }
 
 /** Hides the credentials of each URL. @param {string} text */

@@ -40,17 +40,6 @@ static irx__span string_at(const char *start)
     return (irx__span){start, (size_t)(end + 1 - start)};
 }
 
-static bool has_url(irx__span string)
-{
-    for (size_t i = 0; i + 3 < string.length; i++) {
-        const char *at = string.text + i;
-        if (strncmp(at, "://", 3) == 0 || strncmp(at, ":\\/", 3) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void write_masked(FILE *to, irx__span string)
 {
     yyjson_doc *document = yyjson_read(string.text, string.length, 0);
@@ -78,7 +67,7 @@ void irx__redact(FILE *to, const char *json, bool details)
         key = is_key ? (irx__span){string.text + 1, string.length - 2} : key;
         if (!details && !is_key && (error_depth > 0 || !is_among(key, PUBLIC_KEYS))) {
             fputs("null", to);
-        } else if (has_url(string)) {
+        } else if (irx__url_occurs_in(string)) {
             write_masked(to, string);
         } else {
             fwrite(string.text, 1, string.length, to);

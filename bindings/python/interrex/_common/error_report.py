@@ -20,16 +20,22 @@ _LOGIN = re.compile(
     r"://(?!(?:(?<=postgres://)|(?<=postgresql://))[\w.-]+@[^\s@]*(?!\S))"
     r'(?:[^\s/:"?#]*:(?!\d{1,5}[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@'
 )
+# The same inside another URL, or in JSON.
+_ESCAPED_LOGIN = re.compile(
+    r'((?!://)(?::|%(?:25)?3A)(?:\\{0,7}/|%(?:25)?2F){2})[^\s"]{0,4096}(@|%(?:25)?40)',
+    re.IGNORECASE,
+)
 # In a query or a connection string. A keyword argument in a line of source is left alone.
 _SECRET_PARAMETER = re.compile(
-    r"((?:[?&][\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)"
-    r"""|(?<!\()(?<!, )(?:password|pwd|secret))=)(?:'[^'\n]*'|"[^"\n]*"|[^\s&"']+)""",
+    r"((?:(?:[?&]|%3F|%26)[\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)"
+    r"""|(?<!\()(?<!, )(?:password|pwd|secret))(?:=|%3D))(?:'[^'\n]*'|"[^"\n]*"|[^\s&"']+)""",
     re.IGNORECASE,
 )
 
 
 def _masked_parameters(text: str) -> str:
-    return _SECRET_PARAMETER.sub(r"\1***", text)
+    """A parameter may be a secret, or a URL with one."""
+    return _SECRET_PARAMETER.sub(r"\1***", _ESCAPED_LOGIN.sub(r"\1***\2", text))
 
 
 def _masked(text: str) -> str:

@@ -5,6 +5,7 @@
 #include "cli/backends.h"
 #include "cli/monitor_locks.h"
 #include "cli/observers.h"
+#include "features/jobs/jobs.h"
 #include "os/clock.h"
 #include "os/thread.h"
 #include "runtime/election.h"
@@ -29,6 +30,7 @@ struct cli_monitor {
     cli_observer *feeds;
     cli_monitor_locks locks;
     int64_t list_at_ms; /* 0: idle */
+    bool has_listed;
     bool follows_locks;
     bool has_warned;
 };
@@ -58,6 +60,7 @@ static void follow_listed(cli_monitor *m)
     cli_names names = {0};
     const bool is_reached =
         cli_names_read(&names, m->arguments, m->election->class, m->election->url);
+    m->has_listed = m->has_listed || is_reached;
     if (is_reached && names.listed) {
         cli_observe_feeds(&m->feeds, m->arguments, cli_url(m->arguments), &names);
     } else if (is_reached && !m->has_warned) {
@@ -68,15 +71,33 @@ static void follow_listed(cli_monitor *m)
     cli_monitor_locks_take(&m->locks, names);
 }
 
-/* A restarted observer has the ledger of its earlier start until it has read it again. */
-static void show_once_read(const cli_monitor *m)
+/* Discards its events, and tells whether one was of this kind, without an error. */
+static bool has_told(irx_election *observer, irx_event_kind kind)
 {
-    for (irx_event *event; m->observer && irx_election_next_event(m->observer, &event, 0) == 0;) {
-        if (event->kind == IRX_SETTLED && event->error.code == 0) {
-            atomic_store(&m->election->monitor, m->observer);
-        }
+    bool is_found = false;
+    for (irx_event *event; irx_election_next_event(observer, &event, 0) == 0;) {
+        is_found = is_found || (event->kind == kind && event->error.code == 0);
         irx_event_free(event);
     }
+    return is_found;
+}
+
+/* A restarted observer has the ledger of its earlier start until it has read it again. A ledger that
+ * cannot be used is shown too, because that is a problem. */
+static void show_once_read(const cli_monitor *m)
+{
+    irx_error why;
+    if (m->observer &&
+        (has_told(m->observer, IRX_SETTLED) || irx__jobs_obstacle(m->observer, &why) > 0)) {
+        atomic_store(&m->election->monitor, m->observer);
+    }
+    bool has_all =
+        m->has_listed && (atomic_load(&m->election->monitor) || !m->election->class->has_value);
+    for (cli_observer *feed = m->feeds; feed; feed = feed->next) {
+        feed->has_started = has_told(feed->election, IRX_STARTED) || feed->has_started;
+        has_all = has_all && feed->has_started;
+    }
+    atomic_store(&m->election->awaits_monitor, !has_all);
 }
 
 static void follow(cli_monitor *m, bool wants_locks)
@@ -96,13 +117,11 @@ static void follow(cli_monitor *m, bool wants_locks)
     } else {
         cli_monitor_locks_clear(&m->locks, m->election);
     }
-    for (const cli_observer *feed = m->feeds; feed; feed = feed->next) {
-        cli_discard_events(feed->election, 0);
-    }
 }
 
 static void rest(cli_monitor *m)
 {
+    atomic_store(&m->election->awaits_monitor, true);
     atomic_store(&m->election->monitor, NULL);
     cli_observers_close(&m->feeds);
     cli_monitor_locks_clear(&m->locks, m->election);
@@ -111,6 +130,7 @@ static void rest(cli_monitor *m)
         cli_discard_events(m->observer, 0);
     }
     m->list_at_ms = 0;
+    m->has_listed = false;
 }
 
 static void *run(void *argument)
@@ -148,6 +168,7 @@ cli_monitor *cli_monitor_begin(const cli_arguments *arguments, irx_election *ele
             .arguments = arguments, .election = election, .lock = PTHREAD_MUTEX_INITIALIZER};
         irx__thread_cond_init(&m->changed);
         if (irx__thread_create(&m->thread, run, m) == 0) {
+            atomic_store(&election->awaits_monitor, true);
             return m;
         }
         pthread_cond_destroy(&m->changed);

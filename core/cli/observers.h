@@ -8,7 +8,8 @@
 typedef struct cli_observer {
     struct cli_observer *next;
     irx_election *election;
-    cli_sighting first; /* for the caller's use */
+    cli_sighting first; /* these two are for the caller's use */
+    bool has_started;
 } cli_observer;
 
 /* Starts an observer of this election, without waiting for the store. Null: the failure was reported. */

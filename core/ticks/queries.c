@@ -16,6 +16,11 @@ static void show_interrupted(irx__tick_record *record, uint64_t leader_term)
     }
 }
 
+bool irx__ticks_were_read(const irx__ticks *ticks)
+{
+    return irx__pages_were_read(ticks);
+}
+
 void irx__ticks_each(const irx__ticks *ticks, irx__tick_visit *visit, void *argument)
 {
     const uint64_t latest_owner = irx__ticks_last_owner(ticks);

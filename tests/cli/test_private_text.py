@@ -20,6 +20,7 @@ from .test_http import Sidecar, sidecar
 
 SECRETS = ["secret-error", "secret-key", "secret-label", "secret-meta"]
 PATHS = ["/", "/leader", "/healthz", "/readyz", "/caught-up", "/metrics", "/events"]
+URLS = ["amqp://app:hunter2@mq", "?next=amqp%3A%2F%2Fapp%3Ahunter2%40mq", r"a:\/\/b:hunter2@c"]
 POD = "192.0.2.1"
 
 
@@ -31,7 +32,7 @@ def fail(_):
 def member(redis):
     """It leads with a failed job, a failing feed's report and a lock."""
     options = {"url": redis.url, "label": "secret-label"}
-    election = Election("x", meta={"secret-meta": "amqp://app:hunter2@mq"}, **options)
+    election = Election("x", meta={"secret-meta": URLS}, **options)
     election.every("report", 1, fail, retry=False)
     with election, Election("x.feed.orders", **options) as feed, election.lock("secret-key"):
         eventually(feed.is_leader)
@@ -66,6 +67,13 @@ def answer(port, path):
         return response.read().decode()
 
 
+def once_read(look):
+    """The first state of a member that has read the jobs and feeds."""
+    seen = []
+    eventually(lambda: seen.append(look()) or '"isReading":true' not in seen[-1])
+    return seen[-1]
+
+
 @contextlib.contextmanager
 def observer(redis, *words):
     with Place(redis.url).running("--candidate=false", *words) as process:
@@ -87,6 +95,36 @@ def test_the_page_of_python(member):
         status.page(member, details="false")
 
 
+def test_the_page_of_python_says_that_it_has_not_read_the_jobs(redis):
+    options = {"url": redis.url, "timeout": 600, "links": "off"}
+    with Election("x", **options) as leader, Election("x", candidate=False, **options) as watcher:
+        eventually(leader.is_leader)
+        with pytest.raises(ValueError, match="secret-error"):
+            leader.run_once("report", 1, fail)
+        application = status.page(watcher)
+        redis.freeze()
+        try:
+            assert '"isReading":true' in first_event(application)
+        finally:
+            redis.thaw()
+        assert '"job-failed"' in once_read(lambda: first_event(application))
+
+
+def test_a_sidecar_says_that_it_is_reading_until_it_has_jobs_and_feeds(member, redis):
+    with sidecar(Place(redis.url), "--candidate=false") as one:
+        assert '"isReading":true' in answer(one.port, "/events")
+        state = once_read(lambda: answer(one.port, "/events"))
+        assert ('"job-failed"' in state, '"feed-stopped"' in state) == (True, True)
+
+
+def test_a_sidecar_shows_that_it_cannot_use_the_ledger(redis):
+    with Election("x.cron", url=redis.url) as stranger:
+        eventually(stranger.is_leader)
+        stranger.publish("no ledger")
+        with sidecar(Place(redis.url), "--candidate=false") as one:
+            assert "not a job ledger" in once_read(lambda: answer(one.port, "/events"))
+
+
 def test_a_sidecar_beyond_loopback(member, redis):
     with observer(redis, "--http", "0.0.0.0:0") as port:
         assert json.loads(answer(port, "/leader"))["leader"]["id"] == member.id
@@ -101,13 +139,14 @@ def test_a_sidecar_on_loopback_or_with_the_flag(member, redis, words):
         assert "hunter2" not in answer(port, "/events")
 
 
-def test_the_health_route_masks_a_url_in_a_label(redis):
+@pytest.mark.parametrize("scheme", ["amqp://", "amqp%3A%2F%2F"])
+def test_the_health_route_masks_a_url_in_a_label(redis, scheme):
     place = Place(redis.url)
-    with place.running("--label", "amqp://app:hunter2@mq", "--http", "0") as process:
+    with place.running("--label", f"{scheme}app:hunter2@mq", "--http", "0") as process:
         eventually(Sidecar(process).leads)
         with sidecar(place, "--quiet", "sleep", "600") as worker:
             eventually(lambda: "degraded" in worker.ask("/healthz")[1])
-            assert "the leader amqp://***@mq lacks" in worker.ask("/healthz")[1]
+            assert f"the leader {scheme}***@mq lacks" in worker.ask("/healthz")[1]
 
 
 CLIENT = """

@@ -321,6 +321,19 @@ uint64_t irx__jobs_each(irx_election *e, irx__tick_visit *visit, void *argument)
     return missed;
 }
 
+bool irx__jobs_are_awaited(irx_election *e)
+{
+    irx__jobs *jobs = irx__feature_state(e, IRX__FEATURE_JOBS);
+    if (!jobs) {
+        return false;
+    }
+    pthread_mutex_lock(&jobs->lock);
+    const bool is_known = !jobs->is_outdated && irx__ticks_were_read(jobs->ticks);
+    const bool are_awaited = jobs->follow_ms > 0 && !is_known && jobs->obstacle_ms == 0;
+    pthread_mutex_unlock(&jobs->lock);
+    return are_awaited;
+}
+
 int64_t irx__jobs_obstacle(irx_election *e, irx_error *why)
 {
     irx__jobs *jobs = irx__feature_state(e, IRX__FEATURE_JOBS);

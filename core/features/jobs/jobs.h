@@ -16,6 +16,8 @@ void irx__jobs_ask_once(irx_election *election, bool has_deadline);
 
 /* From any thread. Visits the jobs as last received; returns how many ticks this member reported. */
 uint64_t irx__jobs_each(irx_election *election, irx__tick_visit *visit, void *argument);
+/* From any thread. Was the ledger asked for, and is it yet to be received? Not if it cannot be used. */
+bool irx__jobs_are_awaited(irx_election *election);
 /* From any thread. Since when the ledger cannot be used, in Unix milliseconds, and why; 0 if it can. */
 int64_t irx__jobs_obstacle(irx_election *election, irx_error *why);
 /* From any thread. Does another candidate have this job, which the leader lacks? It may have no record. */

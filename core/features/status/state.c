@@ -25,6 +25,7 @@ typedef struct state {
     irx_election *election;
     const char *name;
     bool details;
+    bool is_reading;
     irx_status status;
     irx_member_info *members;
     size_t member_count;
@@ -152,6 +153,7 @@ static void write_state(FILE *to, const state *s)
     } else {
         fputs("null", to);
     }
+    fprintf(to, ",\"isReading\":%s", s->is_reading ? "true" : "false");
     fprintf(to, ",\"problemCount\":%zu,\"problems\":", s->problems.count);
     irx__problems_print(to, &s->problems, PROBLEMS_MAX);
     fprintf(to, ",\"removedCount\":%zu,\"removed\":", s->removed.count);
@@ -240,6 +242,9 @@ int irx_election_state_for(irx_election *election, const char *query, bool detai
         failed = irx_election_history(election, &s.history);
     }
     if (!failed) {
+        /* First, so that a reading that ends in between cannot vouch for a list that lacks it. */
+        s.is_reading = atomic_load(&election->awaits_monitor) ||
+                       irx__jobs_are_awaited(irx__monitor_of(election));
         s.problems =
             irx__problems_and_removed(election, details ? IRX__DETAILS : IRX__PUBLIC, &s.removed);
         failed = s.problems.is_out_of_memory ? IRX_ENOMEM : 0;

@@ -10,7 +10,7 @@ const { Queue } = require('bullmq');
 const { chromium } = require('playwright-core');
 const { feedQueue } = require('interrex/bullmq');
 const { statusPage } = require('interrex/status');
-const { LIMIT_MS, leading, until } = require('../support/elections.js');
+const { LIMIT_MS, leading, started, until } = require('../support/elections.js');
 const states = require('../support/monitoring/states.js');
 const { freePort, startRedis } = require('../support/redis.js');
 
@@ -133,6 +133,25 @@ describe('an operator on the status page', () => {
       assert.equal(execFileSync('sh', ['-c', pasted], { encoding: 'utf8' }), name);
     });
   }
+
+  it('gets no verdict until the member has read the jobs', async (t) => {
+    const own = await startRedis();
+    t.after(() => own.stop());
+    const place = { name: 'shop', url: own.url, timeout: 600_000, links: 'off' };
+    const leader = await leading(t, place);
+    await assert.rejects(leader.runOnce('sweep', 1, () => assert.fail('no disk')));
+    const port = await serve(t, statusPage(await started(t, { ...place, candidate: false })));
+    const page = await newPage(t);
+
+    own.process.kill('SIGSTOP');
+    await page.goto(`http://127.0.0.1:${port}/`);
+    await shows(page, '#who', /leads$/);
+    const first = await page.locator('header').innerText();
+    own.process.kill('SIGCONT');
+    assert.match(first, /^Status unknown\s+This member is still reading/);
+    await shows(page, 'header', /^1 problem\s+Checked the election and 1 job\./);
+    await leader.stop();
+  });
 
   it('gets updates again after a stream has gone silent', async (t) => {
     const page = await newPage(t);

@@ -162,6 +162,7 @@ static void write_state(FILE *to, const state *s)
     fprintf(to, ",\"feedCount\":%zu", irx__feeds_print(to, s->election, FEEDS_MAX));
     write_locks(to, s->election);
     fprintf(to, ",\"now\":%" PRId64, irx__clock_wall_ns() / 1000000);
+    fprintf(to, ",\"timeoutMs\":%" PRId64, s->election->options.timeout_ns / 1000000);
     write_check_command(to, s->election);
     const irx__job_choice jobs = {JOBS_MAX, has_problem, &s->problems, s->filter};
     fputs(",\"jobs\":", to);

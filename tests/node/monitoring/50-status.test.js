@@ -99,7 +99,7 @@ describe('the status page', () => {
     ]);
     for (const page of pages) {
       await shows(page, 'who', /^web-1 <b> leads$/);
-      await shows(page, 'hold', /^term \d+ · last seen \d\.\d s ago$/);
+      await shows(page, 'hold', /^term \d+$/);
       await shows(page, 'count', /^Members: 3$/);
       await shows(page, 'members', /version 4\.2 · note <img src="x"/);
       await shows(page, 'members', /web-2\s+standby\s/);

@@ -153,6 +153,21 @@ describe('an operator on the status page', () => {
     await leader.stop();
   });
 
+  it('sees a member as silent only once it should have been seen again', async (t) => {
+    const { page, send } = await withFixtures(t);
+    const [leader] = states.healthy.members;
+    const standby = { ...leader, id: 'b'.repeat(32), label: 'web-2', role: 'follower' };
+    const election = await started(t, { name: 'seen', url: store.url, timeout: 15_000 });
+    const { timeoutMs } = JSON.parse(election[Symbol.for('interrex.state')]('', false));
+    const notesAfter = async (lastSeenMs) => {
+      const members = [leader, standby].map((member) => ({ ...member, lastSeenMs }));
+      await send({ ...states.healthy, id: null, timeoutMs, members, memberCount: 2 });
+      return (await page.locator('main').textContent()).match(/last seen [\d.]+ s ago/g);
+    };
+    assert.equal(await notesAfter(16_500), null);
+    assert.deepEqual(await notesAfter(31_000), ['last seen 31.0 s ago']);
+  });
+
   it('gets updates again after a stream has gone silent', async (t) => {
     const page = await newPage(t);
     const handler = statusPage(await leading(t, { name: 'shop', url: 'memory:' }));

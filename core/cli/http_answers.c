@@ -36,6 +36,9 @@ static int tell_leader(FILE *to, const cli_exposure *exposure)
     irx_status status;
     char token[CLI_TOKEN_SIZE];
     irx_election_status(exposure->election, &status);
+    if (irx__state_names_former_leader(exposure->election, &status)) {
+        status.leader = (irx_leader){0};
+    }
     bool leads = status.role == IRX_ROLE_LEADER;
     fprintf(to, "{\"leads\":%s,\"term\":", leads ? "true" : "false");
     if (status.leader.term > 0) {

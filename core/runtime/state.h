@@ -15,6 +15,8 @@ void irx__state_member(FILE *to, const irx_member_info *member, int32_t priority
 /* 0 for a member that has no row. */
 int32_t irx__state_priority(irx_election *election, irx_id session);
 
+/* Whether `status` names a leader that is known not to lead, as the record of a restarted store can. */
+bool irx__state_names_former_leader(const irx_election *election, const irx_status *status);
 /* When the leader was last seen to renew, by the boot clock. It need not have a row for that. */
 int64_t irx__state_renewed_ns(irx_election *election);
 

@@ -121,6 +121,19 @@ def test_after_a_restart_a_standby_shows_only_a_leader_that_continues(
         eventually(lambda: leader.is_leader() and shown()[0])
 
 
+def test_after_a_restart_a_sidecar_names_no_former_leader(redis):
+    options = {"url": redis.url, "profile": "wide", "timeout": 600, "links": "off"}
+    words = ["--candidate=false", "--profile", "wide", "--timeout", "600s"]
+    with Election("x", **options) as leader, sidecar(Place(redis.url), *words) as one:
+        eventually(lambda: json.loads(one.ask("/leader")[1])["leader"])
+        redis.call("SAVE")
+        redis.kill()
+        redis.restart()
+        eventually(lambda: leader.connected and not leader.is_leader())
+        eventually(lambda: json.loads(one.ask("/leader")[1])["leader"] is None)
+        assert json.loads(one.ask("/leader")[1])["term"] is None
+
+
 def test_the_pasted_remedy_runs_the_failed_tick(redis):
     ticks = []
 

@@ -206,10 +206,9 @@ static char *print_redacted(const state *s)
     return shown.text;
 }
 
-/* The record can still name a member that is known not to lead. */
 static void drop_former_leader(state *s)
 {
-    if (s->status.remaining_ms > 0 || atomic_load(&s->election->onsets.leaderless_ms) == 0) {
+    if (!irx__state_names_former_leader(s->election, &s->status)) {
         return;
     }
     for (size_t i = 0; i < s->member_count; i++) {

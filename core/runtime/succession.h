@@ -65,6 +65,7 @@ void irx__succession_describe(const irx__succession *kept, irx_succession *told)
 bool irx__succession_awaits_label(const irx_election *election, const irx_succession *told);
 void irx__succession_print(FILE *to, const irx_succession *told);
 /* As a JSON array. */
-void irx__successions_print(FILE *to, irx_election *election);
+/* Without `has_labels`, each text names the predecessor by its id. */
+void irx__successions_print(FILE *to, irx_election *election, bool has_labels);
 
 #endif

@@ -58,16 +58,20 @@ bool irx__succession_awaits_label(const irx_election *e, const irx_succession *t
            (e->class->send || e->class->send_sign);
 }
 
-static size_t copy(irx_election *e, irx_succession list[IRX_SUCCESSIONS_MAX])
+static size_t copy(irx_election *e, bool has_labels, irx_succession list[IRX_SUCCESSIONS_MAX])
 {
     irx__successions *s = &e->successions;
     pthread_mutex_lock(&e->lock);
     const size_t count = s->count;
     for (size_t i = 0; i < count; i++) {
-        irx__succession_describe(&s->list[i], &list[i]);
+        irx__succession change = s->list[i];
+        if (!has_labels) {
+            change.predecessor[0] = '\0';
+        }
+        irx__succession_describe(&change, &list[i]);
     }
     pthread_mutex_unlock(&e->lock);
-    if (count > 0 && irx__succession_awaits_label(e, &list[count - 1])) {
+    if (has_labels && count > 0 && irx__succession_awaits_label(e, &list[count - 1])) {
         atomic_store(&s->is_label_wanted, true);
         irx__loop_poke(e->loop, e);
     }
@@ -82,7 +86,7 @@ int irx_election_succession(irx_election *e, uint64_t term, irx_succession *succ
         return failed;
     }
     irx_succession list[IRX_SUCCESSIONS_MAX];
-    for (size_t i = copy(e, list); i > 0; i--) {
+    for (size_t i = copy(e, true, list); i > 0; i--) {
         if (list[i - 1].leader.term == term) {
             *succession = list[i - 1];
             return 0;
@@ -115,10 +119,10 @@ void irx__succession_print(FILE *to, const irx_succession *told)
     fputc('}', to);
 }
 
-void irx__successions_print(FILE *to, irx_election *e)
+void irx__successions_print(FILE *to, irx_election *e, bool has_labels)
 {
     irx_succession list[IRX_SUCCESSIONS_MAX];
-    const size_t count = copy(e, list);
+    const size_t count = copy(e, has_labels, list);
     fputc('[', to);
     for (size_t i = 0; i < count; i++) {
         fputs(i == 0 ? "" : ",", to);
@@ -134,7 +138,7 @@ int irx_election_successions(irx_election *e, char **json)
     irx__written written = {0};
     FILE *to = failed ? NULL : irx__written_begin(&written);
     if (to) {
-        irx__successions_print(to, e);
+        irx__successions_print(to, e, true);
         irx__written_end(&written, to);
         *json = written.text;
     }

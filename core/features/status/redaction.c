@@ -10,13 +10,11 @@
 #include <yyjson/yyjson.h>
 
 /* The keys whose strings are ids, names of work, or the library's own words. A new field is private
- * until it is listed here. Problems are worded without private text (problem_rules.h). */
+ * until it is listed here. Problems and changes of leader are worded without private text. */
 static const char *const PUBLIC_KEYS[] = {
-    "bigint",  "cause",    "checkCommand",  "failed",  "guarantee",
-    "id",      "job",      "kind",          "message", "name",
-    "outcome", "owned",    "predecessorId", "reason",  "remedy",
-    "role",    "schedule", "state",         "unowned", "withoutWork",
-    NULL};
+    "bigint",   "cause", "checkCommand", "failed",  "guarantee",     "id",     "job",    "kind",
+    "message",  "name",  "outcome",      "owned",   "predecessorId", "reason", "remedy", "role",
+    "schedule", "state", "text",         "unowned", "withoutWork",   NULL};
 /* No string within these is public, whatever its key. */
 static const char *const ERROR_KEYS[] = {"lastError", "lastFailure", NULL};
 

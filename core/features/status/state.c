@@ -143,7 +143,7 @@ static void write_state(FILE *to, const state *s)
                           irx__state_priority(s->election, s->members[i].session));
     }
     fputs("],\"successions\":", to);
-    irx__successions_print(to, s->election);
+    irx__successions_print(to, s->election, s->details);
     fputs(",\"history\":[", to);
     write_history(to, s->details ? s->history : "");
     irx_error conflict;

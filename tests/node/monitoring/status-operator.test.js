@@ -168,6 +168,21 @@ describe('an operator on the status page', () => {
     assert.deepEqual(await notesAfter(31_000), ['last seen 31.0 s ago']);
   });
 
+  it('sees why the leader changed, and from which id, while details are off', async (t) => {
+    const place = { name: 'changes', url: 'memory:' };
+    const first = await leading(t, { ...place, label: 'web-1' });
+    const second = await started(t, { ...place, label: 'web-2' });
+    const [before, after] = [first, second].map(({ id }) => id.slice(0, 8));
+    await Promise.all([first.stop(), second.whenLeader()]);
+    const page = await newPage(t);
+    await page.goto(`http://127.0.0.1:${await serve(t, statusPage(second))}/`);
+    assert.equal(
+      await page.locator('#changes span + span').first().textContent(),
+      `${after} replaced ${before}, which shut down.`,
+    );
+    assert.doesNotMatch(await page.locator('main').textContent(), /web-/);
+  });
+
   it('gets updates again after a stream has gone silent', async (t) => {
     const page = await newPage(t);
     const handler = statusPage(await leading(t, { name: 'shop', url: 'memory:' }));

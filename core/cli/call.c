@@ -145,7 +145,9 @@ static int look_and_ask(cli_arguments *arguments, irx_call call, const char *job
     irx_election *election = call.timeout_ms > 0 ? cli_look(arguments, &status) : NULL;
     if (election && cli_is_needed(arguments, election, tick, &status)) {
         status = check_members(election, call.key) ? ask(election, &call, job, tick) : CLI_USAGE;
-        if (job && status == CLI_DONE && irx__terminal_is_present()) {
+        /* With --if-needed, the exit status does not tell whether a run has started. */
+        const bool tells = irx__terminal_is_present() || arguments->given[CLI_IF_NEEDED];
+        if (job && status == CLI_DONE && tells) {
             cli_say("job \"%s\" has started; interrex jobs shows its outcome", job);
         }
     }

@@ -16,6 +16,8 @@
 enum { READ_MS = 3000 };
 /* Besides the exit statuses: the store carries no calls, which was not reported. */
 enum { NO_CALLS = -1 };
+/* The bytes by which a cause is recognized in a message. */
+enum { CAUSE_HEAD = 40 };
 
 typedef struct listing {
     cli_arguments *arguments;
@@ -49,6 +51,24 @@ static void print_field(const char *title, const char *text)
     cli_print_foreign(text, strlen(text), false);
 }
 
+static bool shows_cause(const irx__feed_report *report)
+{
+    return report->has_events && report->is_failing && report->cause;
+}
+
+/* An error's message ends with its cause, or is cut within it. That part is left to the cause's field. */
+static size_t error_length(const irx__feed_report *report)
+{
+    const char *error = report->error;
+    for (const char *at = error; shows_cause(report) && (at = strstr(at, ": ")) != 0; at++) {
+        if (*report->cause &&
+            strncmp(at + 2, report->cause, strnlen(report->cause, CAUSE_HEAD)) == 0) {
+            return (size_t)(at - error);
+        }
+    }
+    return strlen(error);
+}
+
 /* These come last, because scripts count the columns. */
 static void print_details(const feed *f)
 {
@@ -62,7 +82,7 @@ static void print_details(const feed *f)
     }
     begin_field("events");
     cli_print(stdout, "%" PRId64, report->events);
-    if (report->is_failing && report->cause) {
+    if (shows_cause(report)) {
         begin_field("failed at");
         cli_print_position(&report->error_position);
         print_field("cause", report->cause);
@@ -95,7 +115,7 @@ static void print_feed(const listing *l, const feed *f)
                 report->error_at_ms > 0 ? irx__tick_text(report->error_at_ms, at) : "-");
     if (report->error_at_ms > 0) {
         fputc(' ', stdout);
-        cli_print_foreign(report->error, strlen(report->error), false);
+        cli_print_foreign(report->error, error_length(report), false);
     }
     if (report->has_events) {
         print_details(f);

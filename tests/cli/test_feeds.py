@@ -139,6 +139,14 @@ def test_an_owner_without_a_position_answers_exactly(url):
     assert (shown["position"], shown["isExact"]) == (None, True)
 
 
+@pytest.mark.parametrize("cause", ["no route: db", "no route: " + "db " * 2000])
+def test_the_cause_of_a_failure_is_printed_once(url, cause):
+    error = {"message": f'feed "orders" failed: {cause}', "at": AT, "cause": cause}
+    with owner(url, lastError=error, isFailing=True, events=5):
+        cells = Place(url).ask("feeds").stdout.rstrip("\n").split("\t")
+    assert (cells[5].split(" ", 1)[1], cells[9]) == ('feed "orders" failed', cause)
+
+
 def test_a_failure_is_shown_whole_and_its_remedy_only_by_the_command(url):
     position, tail = "A" * 1024, "é" * 7000
     error = {"message": "", "at": AT, "position": position, "cause": f"{SECRET} {tail}"}

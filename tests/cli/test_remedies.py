@@ -251,6 +251,19 @@ def test_a_rerun_bills_its_tick_once(redis):
         eventually(lambda: len(billed) == 2)
 
 
+def test_a_rerun_says_in_a_pipe_too_whether_it_was_needed(redis):
+    rerun = ["jobs", "--run", "bill", "--tick", str(50 * YEAR * 1000)]
+    ask = Place(redis.url).ask
+    with member(redis.url) as leader:
+        eventually(leader.is_leader)
+        with pytest.raises(ZeroDivisionError):
+            leader.run_once("bill", 50 * YEAR * 1000, lambda _: 1 / 0)
+        leader.every("bill", YEAR, lambda _: None, retry=False)
+        assert 'job "bill" has started' in ask(*rerun, "--if-needed").stderr
+        eventually(lambda: jobs(redis.url)["bill"]["manual"]["outcome"] == "done")
+        assert "nothing was done" in ask(*rerun, "--if-needed").stderr
+
+
 def test_healthy_work_is_neither_aborted_nor_moved(redis):
     ask = Place(redis.url).ask
     with member(redis.url) as leader:

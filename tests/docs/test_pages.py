@@ -39,7 +39,7 @@ EXAMPLES = sorted([*ROOT.glob("examples/node/*"), *ROOT.glob("examples/python/*.
 PROGRAMS = [*(it for it in programs(*SUFFIXES) if not it.file and it.page != PRODUCTION), *EXAMPLES]
 # How a program names its election, in each language.
 NAME = re.compile(r"(?:name: '|(?:Election|Partitions)\(\s*\"|\"name\", \")([\w-]+)['\"]")
-ENDLESS = re.compile(r"setInterval\(|while True:|(election|group)\.(run|every|poll)\(")
+ENDLESS = re.compile(r"setInterval\(|while True:|statusPage\(|(election|group)\.(run|every|poll)\(")
 ENDS_ITSELF = re.compile(r"\.stop\(\)|await using")
 
 

@@ -1,4 +1,4 @@
-"""SIGKILL in the recommended set-up, with one replica per pod, with and without a sidecar.
+"""SIGKILL in the default set-up, with one replica per pod, with and without a sidecar.
 
 Network namespaces would need root. Instead, only the victim and its sidecar have same-host links,
 so the survivors prove no exit themselves, and know only what they hear through Redis.

@@ -32,7 +32,7 @@ class Section:
 
 
 # One step after another. The sections of a step run at once, so they must mostly wait.
-# The summary and the README have this order too, so the recommended set-up comes first.
+# The summary and the README have this order too, so the default set-up comes first.
 HEADLINE = (
     (Section("crash", "harness.crash:run", 480, (SEMAPHORE,)),),
     (Section("footprint", "harness.footprint:run", 360),),

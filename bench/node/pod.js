@@ -1,5 +1,5 @@
 'use strict';
-// pod.js JOURNAL OPTIONS TICK: a replica of the recommended set-up, and every kind of work in progress. Each piece of work writes
+// pod.js JOURNAL OPTIONS TICK: a replica of the default set-up, and every kind of work in progress. Each piece of work writes
 // one line for tests/support/work_journal.py as it begins, and then only waits, so that no period of its own adds to a failover.
 
 const { once } = require('node:events');

@@ -23,7 +23,7 @@ const RECORD = `CREATE TABLE app.added (arrival bigserial, n int, opts jsonb);
     BEGIN INSERT INTO app.added (n, opts) VALUES ((new.data->>'n')::int, new.opts); RETURN NULL; END $$;
   CREATE TRIGGER note AFTER INSERT ON bullmq.job FOR EACH ROW EXECUTE FUNCTION app.note()`;
 // Some rows are too large for one packet, so that a fault can tear a request.
-const INSERT = `INSERT INTO outbox (type, payload)
+const INSERT = `INSERT INTO interrex.outbox (type, payload)
   SELECT '${EVENT}', jsonb_build_object('n', n, 'text', repeat('x', CASE n % 40 WHEN 0 THEN 200000 ELSE 9 END))
   FROM generate_series($1::int + 1, $1::int + 3) n`;
 
@@ -48,7 +48,7 @@ class Site {
     const settings = [`default_transaction_isolation = '${isolation}'`];
     this.server = await startPostgres({ fsync: false, pgbouncer, forQueues: true, settings });
     t.after(() => this.#close());
-    await this.server.say(outboxSchema('outbox'));
+    await this.server.say(outboxSchema('interrex.outbox'));
     const connectionString = this.server.url;
     this.#pool = new Pool({ connectionString }).on('error', () => {});
     const connection = { connectionString, migrate: true };
@@ -143,7 +143,7 @@ class Site {
   async finish() {
     this.#isWriting = false;
     await this.#writing;
-    const rows = await this.#column("SELECT (payload->>'n')::int FROM outbox ORDER BY id");
+    const rows = await this.#column("SELECT (payload->>'n')::int FROM interrex.outbox ORDER BY id");
     await this.until(() => rows.every((n) => this.#ran.has(n)), "every row's job runs");
     return {
       rows,

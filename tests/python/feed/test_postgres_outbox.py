@@ -233,15 +233,16 @@ async def test_the_manuals_feed_adds_jobs_and_deletes_rows_after_a_week(
         (ROOT / "docs/guides/outbox.md").read_text("utf-8").split("```python\n")[1].split("```")[0]
     )
     queue = Queue(name, {"connection": shared_redis.url})
-    add(server, 1, 3)
+    server.say(outbox_schema("interrex.outbox"))
+    add(server, 1, 3, "interrex.outbox")
     async with aio.Election(name, url=shared_redis.url, links="off", timeout=30) as election:
         functions = {"feed_queue": feed_queue, "postgres_outbox": postgres_outbox}
         names = {"pool": pool, "queue": queue, "election": election, **functions}
         exec(example, names)
         await until(lambda: queue.getJobCountByTypes("waiting"), 3)
-        assert server.say("SELECT name FROM outbox_feeds") == f"{name}.feed.outbox"
-        assert server.say("SELECT count(*) FROM outbox") == "3"
-        week = "UPDATE outbox_feeds SET delivered_at[1] = now() - interval '169 hours' WHERE "
-        week += "delivered_to <> '{}'"
-        await until(lambda: server.say(f"{week}; SELECT count(*) FROM outbox"), "0")
+        assert server.say("SELECT name FROM interrex.outbox_feeds") == f"{name}.feed.outbox"
+        assert server.say("SELECT count(*) FROM interrex.outbox") == "3"
+        week = "UPDATE interrex.outbox_feeds SET delivered_at[1] = now() - interval '169 hours' "
+        week += "WHERE delivered_to <> '{}'"
+        await until(lambda: server.say(f"{week}; SELECT count(*) FROM interrex.outbox"), "0")
     await queue.close()

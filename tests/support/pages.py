@@ -98,6 +98,8 @@ def applications() -> dict[str, dict[str, str]]:
     """The TypeScript programs, those of one section together, by file name."""
     found: dict[str, dict[str, str]] = defaultdict(dict)
     for block in programs("ts"):
+        if block.section.startswith("KurrentDB"):
+            continue  # no Nest application; tests/node/feed compiles and runs these
         files = found[f"{block.page}: {block.section}"]
         name = block.file or f"line-{block.line}.ts"
         assert name not in files, f"{block}: the section has {name} already"

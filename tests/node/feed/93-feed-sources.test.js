@@ -9,7 +9,7 @@ const { feedQueue } = require('interrex/bullmq');
 const { redisStream } = require('interrex/sources');
 const { Redis, load } = require('../queues/libraries.js');
 const { started, until } = require('../support/elections.js');
-const { recipe } = require('../support/feeds.js');
+const { printed, recipe } = require('../support/feeds.js');
 const { streamRecipe } = require('../support/recipes-0.5.js');
 const { startRedis } = require('../support/redis.js');
 
@@ -55,16 +55,16 @@ it('the sources compile against their clients', (t) => {
   const folder = fs.mkdtempSync(`${__dirname}/../queues/node_modules/.recipe-`);
   t.after(() => fs.rmSync(folder, { recursive: true }));
   const bindings = `${__dirname}/../../../bindings/node`.replaceAll('\\', '/');
+  const imports = (printed('KurrentDB', 'ts') + printed("KurrentDB's", 'ts')).match(/^import .*/gm);
   fs.writeFileSync(
     `${folder}/recipe.ts`,
-    `import { feedQueue } from '${bindings}/bullmq.js';
-     import { kurrentStream, redisStream } from '${bindings}/sources.js';
+    `${imports.join('\n').replace(/'interrex(.*)'/g, `'${bindings}$1.js'`)}
+     import { redisStream } from '${bindings}/sources.js';
      declare const redis: import('ioredis').Redis | import('ioredis').Cluster;
      feedQueue(queue, election, { name: 'a' }, redisStream(redis, { key: 'a' }, async () => []));
      declare const election: import('${bindings}/index.js').Election;
      declare const queue: import('bullmq-6').Queue;
      declare const client: import('@kurrent/kurrentdb-client').KurrentDBClient;
-     import { eventTypeFilter } from '@kurrent/kurrentdb-client';
      import { FeedQueue, type FeedContext } from '@interrex/nestjs';
      declare const filter: ReturnType<typeof eventTypeFilter>;
      // @ts-expect-error Only $all has filters.

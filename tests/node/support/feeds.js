@@ -36,10 +36,13 @@ function eventLog(length = 0, toItem = itemOf) {
 }
 
 /** The first block of that language under a heading of docs/guides/sources.md. */
-function recipe(heading, language = 'js', guide = 'sources') {
+function printed(heading, language = 'js', guide = 'sources') {
   const page = readFileSync(`${__dirname}/../../../docs/guides/${guide}.md`, 'utf8');
   return page.split(`\n## ${heading}`)[1].split(`\`\`\`${language}\n`)[1].split('```')[0];
 }
+
+/** That block without its imports. */
+const recipe = (...where) => printed(...where).replace(/^import .*\n/gm, '');
 
 /** What a feed keeps for its source between calls. */
 function feedMemory() {
@@ -84,4 +87,4 @@ function drive(t, source, after, report, memory) {
   return { read, end };
 }
 
-module.exports = { drive, eventLog, feedMemory, itemOf, recipe, upTo };
+module.exports = { drive, eventLog, feedMemory, itemOf, printed, recipe, upTo };

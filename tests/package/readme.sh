@@ -41,8 +41,8 @@ block js >"$home/lead.js"
 block python | on_this_redis >"$home/billing.py"
 awk '/^```/ && ++seen { next } seen == 1' bindings/python/README.md >"$home/reports/lead.py"
 install_uv "$work/bin"
-printf '#!/bin/sh\necho sent\n' >"$home/reports/send-invoices"
-chmod +x "$home/reports/send-invoices"
+printf '#!/bin/sh\necho sent\n' >"$home/reports/mail-relay"
+chmod +x "$home/reports/mail-relay"
 [ "$EUID" != 0 ] || { chmod 755 "$work" && chown -R nobody:nogroup "$home"; }
 
 claim 'nest new, with its default answers' user . \

@@ -89,6 +89,7 @@ def end_with_parent():
 
 
 def main():
+    # The demo needs the last sample of this process's belief, which `finally` takes.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     threading.Thread(target=end_with_parent, daemon=True).start()
     connection = socket.create_connection(("127.0.0.1", PORT))

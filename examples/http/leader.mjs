@@ -52,12 +52,4 @@ app.post(
 );
 const server = app.listen(Number(self), '127.0.0.1');
 await once(server, 'listening');
-
-process.once('SIGTERM', async () => {
-  await election.stop();
-  server.close();
-  server.closeAllConnections();
-});
-await election.start().catch((error) => {
-  if (error.code !== 'STOPPED') throw error; // SIGTERM came before a majority did
-});
+await election.start();

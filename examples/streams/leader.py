@@ -10,7 +10,6 @@ Where others can reach the port, add &secret=… to the URL.
 
 import asyncio
 import contextlib
-import signal
 import struct
 import sys
 from collections import defaultdict
@@ -64,18 +63,12 @@ async def count_leaderships(election: aio.Election, own: str) -> None:
 
 
 async def main(own: str, voters: str, directory: str) -> None:
-    loop, task = asyncio.get_running_loop(), asyncio.current_task()
-    signal.signal(signal.SIGTERM, lambda *_: loop.call_soon_threadsafe(task.cancel))
     network = Network(int(own))
     url = f"host:{voters}?self={own}&dir={quote(directory)}"
     network.election = aio.Election("streams", url=url, label=own, transport=network.send)
-    server = await asyncio.start_server(network.serve, "127.0.0.1", int(own))
-    with contextlib.suppress(asyncio.CancelledError):
-        async with network.election as election:
-            await count_leaderships(election, own)
-    server.close()
-    for writer in network.writers.values():
-        writer.close()
+    await asyncio.start_server(network.serve, "127.0.0.1", int(own))
+    async with network.election as election:
+        await count_leaderships(election, own)
 
 
 asyncio.run(main(*sys.argv[1:]))

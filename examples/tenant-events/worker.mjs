@@ -50,9 +50,4 @@ async function feed(partition, leadership) {
 }
 
 await group.start();
-process.once('SIGTERM', () => group.stop());
-process.once('SIGINT', () => group.stop());
-
-await group.run(feed); // until stop(), which lets the running batches finish
-await queue.close();
-redis.disconnect();
+await group.run(feed); // SIGTERM lets the running batches finish

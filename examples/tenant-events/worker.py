@@ -5,7 +5,6 @@ See docs/guides/partitions.md.
 
 import asyncio
 import os
-import signal
 from typing import Any
 
 from bullmq import Queue
@@ -53,12 +52,8 @@ async def main() -> None:
             if leadership.check():
                 await election.publish(checkpoint)
 
-    loop = asyncio.get_running_loop()
-    for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: asyncio.run_coroutine_threadsafe(group.stop(), loop))
-
     async with redis, group:
-        await group.run(feed)  # until stop(), which lets the running batches finish
+        await group.run(feed)  # SIGTERM lets the running batches finish
 
 
 asyncio.run(main())

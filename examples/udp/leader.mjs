@@ -23,11 +23,4 @@ const election = new Election({
 });
 socket.on('message', (bytes, { port }) => election.receive(String(port), bytes));
 election.on('elected', ({ term }) => console.log(`${self} leads, term ${term}`));
-
-process.once('SIGTERM', async () => {
-  await election.stop();
-  socket.close();
-});
-await election.start().catch((error) => {
-  if (error.code !== 'STOPPED') throw error; // SIGTERM came before a majority did
-});
+await election.start();

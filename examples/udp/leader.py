@@ -1,8 +1,6 @@
 """The same as leader.mjs, in Python: python leader.py 7002 7001,7002,7003."""
 
 import asyncio
-import contextlib
-import signal
 import sys
 
 from interrex import aio
@@ -24,8 +22,7 @@ async def tell(election: aio.Election, own: str) -> None:
 
 
 async def main(own: str, voters: str, directory: str = "") -> None:
-    loop, task = asyncio.get_running_loop(), asyncio.current_task()
-    signal.signal(signal.SIGTERM, lambda *_: loop.call_soon_threadsafe(task.cancel))
+    loop = asyncio.get_running_loop()
     socket, network = await loop.create_datagram_endpoint(Network, ("127.0.0.1", int(own)))
 
     async def send(to: str, data: bytes) -> None:
@@ -33,10 +30,8 @@ async def main(own: str, voters: str, directory: str = "") -> None:
 
     url = f"host:{voters}?self={own}" + (f"&dir={directory}" if directory else "")
     network.election = aio.Election("udp", url=url, label=own, transport=send)
-    with contextlib.suppress(asyncio.CancelledError):
-        async with network.election as election:
-            await tell(election, own)
-    socket.close()
+    async with network.election as election:
+        await tell(election, own)
 
 
 asyncio.run(main(*sys.argv[1:]))

@@ -20,8 +20,8 @@ EDITS = {
         "successor:": f"{OPTIONS}, label: process.env.COLOUR, links: 'off', successor:",
         "0 3 * * *": "* * * * * *",
         "'billed', tick": "'billed', tick, process.env.COLOUR",
-        "async function stop": "process.on('SIGUSR2', () => election.setEligible(false));\n"
-        "async function stop",
+        "await election.start": "process.on('SIGUSR2', () => election.setEligible(false));\n"
+        "await election.start",
     },
     "FastAPI": {
         "successor=": 'priority=os.environ["PRIORITY"], preempt=True, label=os.environ["COLOUR"], '

@@ -72,12 +72,12 @@ OWN_ADDS = {
         "    queue.on(": "    void keepAdding('plain', queue.add.bind(queue));\n    queue.on(",
     },
     "Node.js": {
-        "async function stop": NODE_ADDS
+        "await election.start": NODE_ADDS
         + """const view = election.fence(queue);
 keepAdding('plain', queue.add.bind(queue));
 const addBulk = (name, data, opts) => view.addBulk([{ name, data, opts }]);
 keepAdding('fenced', addBulk, () => election.isLeader());
-async function stop"""
+await election.start"""
     },
     "FastAPI": {
         "def to_jobs": f"{PYTHON_ADDS}def to_jobs",

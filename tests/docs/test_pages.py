@@ -39,7 +39,10 @@ EXAMPLES = sorted([*ROOT.glob("examples/node/*"), *ROOT.glob("examples/python/*.
 PROGRAMS = [*(it for it in programs(*SUFFIXES) if not it.file and it.page != PRODUCTION), *EXAMPLES]
 # How a program names its election, in each language.
 NAME = re.compile(r"(?:name: '|(?:Election|Partitions)\(\s*\"|\"name\", \")([\w-]+)['\"]")
-ENDLESS = re.compile(r"setInterval\(|while True:|statusPage\(|(election|group)\.(run|every|poll)\(")
+ENDLESS = re.compile(
+    r"setInterval\(|while True:|(election|group)\.(run|every|poll)\("
+    r"|statusPage\(|feed(Q|_q)ueue\(|cron\.schedule\("
+)
 ENDS_ITSELF = re.compile(r"\.stop\(\)|await using")
 
 
@@ -191,13 +194,15 @@ def test_any_other_program_ends_by_itself(
     assert run.vacated(), f"it left its leadership behind; it said {output}"
 
 
-@pytest.mark.parametrize("sent", [None, "SIGTERM", "SIGINT"])
+@pytest.mark.parametrize("sent", [None, signal.SIGTERM])
 def test_the_route_of_the_keys_page_writes_to_the_tenant(sent, shared_redis, tmp_path) -> None:
     (block,) = (block for block in programs("js") if block.page == "docs/guides/keys.md")
     (route,) = (block for block in fragments("js") if block.page == "docs/guides/keys.md")
     run = Program(block, shared_redis, tmp_path)
     file = tmp_path / "program.mjs"
-    *service, _, _, stop, close = file.read_text("utf-8").splitlines()
+    text = file.read_text("utf-8").replace("${process.pid}.sock", str(tmp_path / "sock"))
+    text = text.replace("delete(tenant);", "delete(tenant); console.log(`open=${sockets.size}`);")
+    *service, _, _, stop, close = text.splitlines()
     listening = route.text.replace("app.listen(3000)", "const api = app.listen(0, '127.0.0.1')")
     client = """
         import express from 'express';
@@ -208,13 +213,12 @@ def test_the_route_of_the_keys_page_writes_to_the_tenant(sent, shared_redis, tmp
           const url = `http://127.0.0.1:${api.address().port}/${key}`;
           console.log((await fetch(url, { method: 'POST', body })).status);
         }
-        process.on('exit', () => console.log(`open=${sockets.size}`));
         api.close().closeAllConnections();"""
-    end = [f"process.kill(process.pid, '{sent}');"] if sent else [stop, close]
+    end = [f"process.kill(process.pid, '{sent.name}');"] if sent else [stop, close]
     file.write_text("\n".join([*service, listening, client, *end]), "utf-8")
     code, output, errors = run.run(None)
-    assert (code, errors, output.count("hello\n")) == (0, "", 1)
-    assert output.replace("hello\n", "").split() == ["204", "204", "404", "413", "open=0"]
+    assert (code, errors, output.count("hello\n")) == (-(sent or 0), "", 1)
+    assert output.replace("hello\n", "").split() == ["204", "204", "404", "413", "open=1", "open=0"]
 
 
 def test_every_program_has_an_effect_and_every_effect_a_program() -> None:

@@ -216,9 +216,9 @@ class Site:
                 self._kept.append(data)
         batch.execute()
 
-    def stop(self, worker: Worker, number: signal.Signals = signal.SIGTERM) -> None:
-        worker.process.send_signal(number)
-        assert worker.process.wait(20) == 0, worker.log.read_text()
+    def stop(self, worker: Worker) -> None:
+        worker.process.terminate()
+        assert worker.process.wait(20) == -signal.SIGTERM, worker.log.read_text()
         self.workers.remove(worker)
 
     def finish(self) -> dict[str, int]:
@@ -228,7 +228,7 @@ class Site:
         self._producer.join()
         self.catch_up()
         for worker in list(self.workers):
-            self.stop(worker, signal.SIGINT)
+            self.stop(worker)
         self.consume()
         events = {(it, at) for it in TENANTS for at, _ in self.redis.xrange(f"events:{it}")}
         counts = audit(events, self.jobs)

@@ -51,7 +51,7 @@ async function main(): Promise<void> {
   const application = await NestFactory.createApplicationContext(Application, {
     logger: ['warn', 'error'],
   });
-  application.enableShutdownHooks();
+  application.enableShutdownHooks(); // closes the queue after the handover
   report({ kind: 'ready' });
 }
 

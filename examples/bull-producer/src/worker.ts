@@ -21,7 +21,7 @@ async function end(): Promise<void> {
   redis.disconnect();
   process.exit(0);
 }
-process.on('SIGTERM', () => void end());
+process.on('SIGTERM', () => void end()); // BullMQ's worker must finish its jobs first
 process.stdin.on('end', () => process.exit(1)).resume();
 
 void worker.waitUntilReady().then(() => report({ kind: 'ready' }));

@@ -17,7 +17,7 @@ const url = process.env.REDIS_URL ?? 'redis://localhost';
       url,
       heartbeat: process.env.HEARTBEAT_MS, // if set, these override the profile
       timeout: process.env.TIMEOUT_MS,
-      links: process.env.LINKS === 'off' ? 'off' : 'host',
+      links: process.env.LINKS === 'off' ? 'off' : undefined,
     }),
     LeaderElectionModule.forPartitions({ name: 'tenants', partitions: 64 }),
     LeaderQueueModule.registerPartitionQueues({ name: 'events', group: 'tenants' }),

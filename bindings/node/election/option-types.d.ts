@@ -173,6 +173,10 @@ interface SignalHandling<Text = never> {
   /**
    * If the application has no listener for SIGTERM, that signal stops the election, and then ends the process. With false,
    * it does not wait for this election. Default: true.
+   *
+   * The process ends at most one second after `drainLimit`, or at once at a second SIGTERM. Outside leader work and locks,
+   * calls that this stop ends neither return nor throw. A call that succeeds still returns while any work is unfinished,
+   * since that work may need it.
    */
   handleSignals?: boolean | Text | undefined;
 }

@@ -1,5 +1,5 @@
 'use strict';
-// The three rules of docs/guides/jobs.md, on a real Redis.
+// The three rules of core/features/jobs/README.md, on a real Redis.
 
 const assert = require('node:assert/strict');
 const { after, before, it } = require('node:test');

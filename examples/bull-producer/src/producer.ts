@@ -49,7 +49,7 @@ class Application {}
 async function main(): Promise<void> {
   // Standard output belongs to the reports; what Nest has to say goes with the errors.
   const application = await NestFactory.createApplicationContext(Application, {
-    logger: ['warn', 'error'],
+    logger: { log() {}, warn: console.error, error: console.error }, // stdout carries the reports
   });
   application.enableShutdownHooks(); // closes the queue after the handover
   report({ kind: 'ready' });

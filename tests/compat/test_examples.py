@@ -36,6 +36,9 @@ NEST = ["bull-producer", "mqtt-gateway"]
 MANIFEST = "statefulset/peers.yaml"  # it needs a cluster
 # The examples that need a step from the changelog, as patterns and their replacements.
 UPGRADE_STEPS = {
+    # The demo freezes its leaders, and counts on the former default's failover.
+    "bull-producer/src/producer.ts": {"waitForStart: true": r"\g<0>, profile: 'fast'"},
+    "bull-producer/reporter.py": {r"label=LABEL\)": 'label=LABEL, profile="fast")'},
     "tenant-events/worker.mjs": {
         r"import \{ fencedQueue \}.*\n": "",
         r"fencedQueue\((.*), (group\.election\(partition\))\)": r"\2.fence(\1)",

@@ -83,6 +83,16 @@ def test_missed_ticks_are_sent_once_and_logged(beats, caplog, schedule, hours, i
     assert ("report missed ticks from" in caplog.text) == is_gap
 
 
+@pytest.mark.parametrize(("hours", "is_gap"), [(2.5, False), (4, True)])
+def test_missed_ticks_are_logged_after_a_change_of_schedule(beats, caplog, hours, is_gap):
+    last = datetime.now(UTC) - 9 * HOUR
+    settle(first := beats.lead(-5 * HOUR, beat_schedule=overdue("report", last_run_at=last)))
+    slower = overdue("report", schedule=2 * HOUR, last_run_at=last)
+    second = hand_over(beats, first, (hours - 5) * HOUR, beat_schedule=slower)
+    assert beats.sent == [(first, "task-0"), (second, "task-0")]
+    assert caplog.text.count("report missed ticks from") == is_gap
+
+
 def test_missed_ticks_are_logged_by_a_beat_that_cannot_start_the_next(beats, caplog, monkeypatch):
     settle(first := beats.lead(-5 * HOUR, beat_schedule=overdue("report", last_run_at=None)))
     eventually(lambda: records(first))

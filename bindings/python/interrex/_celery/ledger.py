@@ -301,6 +301,7 @@ class Ledger:
             since = self._start_of(name)
         since = since or max(min(self._own_ms(entry), self._now_ms()), 1)
         if record is None or record.schedule != schedule:
+            self._report_gap(entry, record, self._now_ms())  # the new record has no next tick
             self._send(Once(name, since, mode=Mode.ANNOUNCE, schedule=schedule))
             new = JobRecord(name, None, "none", 0, None, None, None, since, None, None)
             self._records[name] = (record or new)._replace(schedule=schedule, next=None)

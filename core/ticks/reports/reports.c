@@ -74,9 +74,14 @@ static void report_after_pause(irx__ticks *ticks, irx__job *job, const irx__occu
     }
 }
 
-static const char *why_missed(const irx__ticks *ticks, const irx__tick_record *record)
+static const char *why_missed(const irx__ticks *ticks, const irx__occurrence *due,
+                              const irx__tick_record *record)
 {
     const irx__drain_note *drain = &ticks->pages[0].drain;
+    /* They may have waited under a leader, or still have been in time. */
+    if (!irx__tick_same_schedule(due, record)) {
+        return "the job's schedule changed before they could run";
+    }
     if (record->next >= drain->from_ms && record->next <= drain->until_ms) {
         return "the last leader was draining, and no other was there to run them in time";
     }
@@ -107,7 +112,7 @@ void irx__report_before_write(irx__ticks *ticks, irx__job *job, const irx__occur
         snprintf(what, sizeof what, "was missed, as were any others %s %s: %s",
                  gives_up && !is_paused ? "up to" : "before",
                  irx__tick_text(is_paused ? record->pause.from_ms : due->tick, text),
-                 why_missed(ticks, record));
+                 why_missed(ticks, due, record));
         report(ticks, job, record->next, what);
         if (is_paused) {
             report_after_pause(ticks, job, due, gives_up);

@@ -110,6 +110,24 @@ def test_the_page_of_python_says_that_it_has_not_read_the_jobs(redis):
         assert '"job-failed"' in once_read(lambda: first_event(application))
 
 
+def test_the_page_of_python_reads_the_jobs_of_a_member_that_starts_later(member, redis):
+    watcher = Election("x", url=redis.url, candidate=False, links="off")
+    states = []
+
+    async def send(message):
+        if message.get("body", b"").startswith(b"data:"):
+            states.append(json.loads(message["body"].removeprefix(b"data:")))
+            if len(states) == 1:
+                watcher.start()
+
+    scope = {"type": "http", "method": "GET", "headers": [(b"accept", b"text/event-stream")]}
+    try:
+        asyncio.run(status.page(watcher)(scope, None, send))
+    finally:
+        watcher.stop()
+    assert all(state["isReading"] or state["jobCount"] == 1 for state in states[1:])
+
+
 def test_a_sidecar_says_that_it_is_reading_until_it_has_jobs_and_feeds(member, redis):
     with sidecar(Place(redis.url), "--candidate=false") as one:
         assert '"isReading":true' in answer(one.port, "/events")

@@ -46,7 +46,13 @@ const { Standing } = require('./standing.js');
 const { NotingEmitter, USE, Use } = require('./use.js');
 const { Waiters } = require('./waiters.js');
 const { WORK, Work } = require('../supervision/work.js');
-const { PROBLEMS, knownProblems, readProblems } = require('../monitoring/problems.js');
+const {
+  FOLLOW,
+  FOLLOW_MS,
+  PROBLEMS,
+  knownProblems,
+  readProblems,
+} = require('../monitoring/problems.js');
 
 const IS_STARTED = Symbol.for('interrex.isStarted');
 const JITTER_OFFSET = Symbol.for('interrex.jitterOffset');
@@ -409,6 +415,10 @@ class Election extends NotingEmitter {
 
   problems() {
     return haltingOnError(readProblems(this.#handle, (timeLimit) => this.#jobs.read(timeLimit)));
+  }
+
+  [FOLLOW]() {
+    this.#jobs.read(FOLLOW_MS).catch(() => {});
   }
 
   [PROBLEMS]() {

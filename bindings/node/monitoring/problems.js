@@ -8,6 +8,8 @@ const { hasCode } = require('../common/error.js');
 
 /** The method of an election or a group that returns knownProblems() for a health check. */
 const PROBLEMS = Symbol.for('interrex.problems');
+/** The method with which an election begins to follow the ledger. It neither waits nor fails. */
+const FOLLOW = Symbol.for('interrex.follow');
 
 /** Longer than a monitor's interval, so that its calls share one reading of the ledger. */
 const FOLLOW_MS = 300_000;
@@ -28,4 +30,4 @@ async function readProblems(handle, readLedger) {
   return knownProblems(handle);
 }
 
-module.exports = { PROBLEMS, knownProblems, readProblems };
+module.exports = { FOLLOW, FOLLOW_MS, PROBLEMS, knownProblems, readProblems };

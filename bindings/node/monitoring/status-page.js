@@ -6,6 +6,7 @@ const { inspect } = require('node:util');
 const { configError } = require('../common/error.js');
 const { USE } = require('../election/use.js');
 const native = require('../native/native.js');
+const { FOLLOW } = require('./problems.js');
 
 /** @import { IncomingMessage, ServerResponse } from 'node:http' */
 /** @import { Problem } from '../index.js' */
@@ -65,7 +66,11 @@ async function tell(election, others, response, view) {
   response.write('retry: 100\n\n');
   await followJobs([election, ...others()]);
   for (let told = 0; told < TELL_TIMES && !response.destroyed; told++) {
-    const line = `data: ${stateOf(election, others(), view)}\n\n`;
+    /** @type {any[]} */
+    const rest = others();
+    // One that was stopped or cut off at first has not been asked, and would show no problems.
+    for (const member of [election, ...rest]) member[FOLLOW]?.();
+    const line = `data: ${stateOf(election, rest, view)}\n\n`;
     if (!response.writableNeedDrain) response.write(line); // else its reader is slow
     await sleep(TELL_EVERY_MS);
     if (hasStopped(election)) break; // its server may be about to

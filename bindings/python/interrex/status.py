@@ -15,6 +15,7 @@ from typing import Any, TypeAlias
 
 from interrex import _interrex
 from interrex._errors import InterrexError
+from interrex._jobs.methods import follow_ledger
 from interrex._member.base import BaseElection
 from interrex._partitions.base import BasePartitions
 
@@ -80,6 +81,9 @@ async def _follow_jobs(election: Any) -> None:
 async def _tell(election: Shown, send: Send, query: bytes, details: bool) -> None:
     await _follow_jobs(election)
     for _ in range(_TELL_TIMES):
+        # If it was stopped or cut off at first, or no thread was free, it has not been asked.
+        if isinstance(election, BaseElection):
+            follow_ledger(election._life)
         state = f"data: {election._handle.state(query, details)}\n\n".encode()
         await send({"type": "http.response.body", "body": state, "more_body": True})
         await asyncio.sleep(_TELL_EVERY_S)

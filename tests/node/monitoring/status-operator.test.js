@@ -10,7 +10,7 @@ const { Queue } = require('bullmq');
 const { chromium } = require('playwright-core');
 const { feedQueue } = require('interrex/bullmq');
 const { statusPage } = require('interrex/status');
-const { LIMIT_MS, leading, started, until } = require('../support/elections.js');
+const { LIMIT_MS, leading, open, started, until } = require('../support/elections.js');
 const states = require('../support/monitoring/states.js');
 const { freePort, startRedis } = require('../support/redis.js');
 
@@ -181,6 +181,21 @@ describe('an operator on the status page', () => {
       `${after} replaced ${before}, which shut down.`,
     );
     assert.doesNotMatch(await page.locator('main').textContent(), /web-/);
+  });
+
+  it('gets no all-clear from a member that starts while the page is open', async (t) => {
+    const place = { name: 'late', url: store.url, links: 'off' };
+    const leader = await leading(t, place);
+    await assert.rejects(leader.runOnce('sweep', 1, () => assert.fail('no disk')));
+    const watcher = open(t, { ...place, candidate: false });
+    const port = await serve(t, statusPage(watcher));
+    const page = await newPage(t);
+
+    await page.goto(`http://127.0.0.1:${port}/`);
+    await shows(page, 'header', /not connected/);
+    await watcher.start();
+    await shows(page, 'header', /^(1|No known) problem/);
+    assert.match(await page.locator('header').innerText(), /^1 problem/);
   });
 
   it('gets updates again after a stream has gone silent', async (t) => {

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import contextvars
 import functools
 import inspect
@@ -44,6 +45,12 @@ _LEDGER_GRACE_S = 30.0
 _READ = Once("", mode=Mode.READ, grace=_LEDGER_GRACE_S)
 # It follows the ledger for longer than a monitor's interval, so that its calls share one reading.
 _READ_BRIEFLY = Once("", mode=Mode.READ, grace=_LEDGER_GRACE_S, time_limit=300)
+
+
+def follow_ledger(life: Life) -> None:
+    """Begin to follow the job ledger. This neither waits nor fails."""
+    with contextlib.suppress(InterrexError):
+        _READ_BRIEFLY.send(life)
 
 
 def check_function(fn: object, caller: str = "run_once") -> None:

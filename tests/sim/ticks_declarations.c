@@ -188,12 +188,12 @@ static void waiting_ticks_of_a_replaced_schedule_are_missed(void **state)
     assert_true(page_has("'rule':'r'") && page_has("'misses':3"));
 }
 
-static void ticks_that_a_changed_schedule_passes_over_did_not_lack_a_leader(void **state)
+static void the_report_of_missed_ticks_names_a_change_of_schedule(void **state)
 {
     (void)state;
     set_page("{'a':{'rule':'old','dueMs':1799999998000,'outcome':'none','by':4}}");
     ASK(.tick = NOW, .next = NOW + 1000, .schedule = "r");
-    assert_true(was_reported(1, "the job's schedule changed before they could run"));
+    assert_true(was_reported(1, "no leader had run them when the job's schedule changed"));
 }
 
 static void a_removed_job_can_still_be_withdrawn(void **state)
@@ -237,7 +237,7 @@ int run_declaration_cases(void)
         CASE(a_crash_counts_as_a_failover_whenever_the_job_is_added),
         CASE(the_ticks_of_a_downtime_are_missed_for_lack_of_a_leader),
         CASE(waiting_ticks_of_a_replaced_schedule_are_missed),
-        CASE(ticks_that_a_changed_schedule_passes_over_did_not_lack_a_leader),
+        CASE(the_report_of_missed_ticks_names_a_change_of_schedule),
         CASE(a_removed_job_can_still_be_withdrawn),
         CASE(a_run_is_interrupted_under_a_leader_without_jobs),
     };

@@ -78,9 +78,9 @@ static const char *why_missed(const irx__ticks *ticks, const irx__occurrence *du
                               const irx__tick_record *record)
 {
     const irx__drain_note *drain = &ticks->pages[0].drain;
-    /* They may have waited under a leader, or still have been in time. */
+    /* That may have followed a downtime, but also a backlog under a leader. */
     if (!irx__tick_same_schedule(due, record)) {
-        return "the job's schedule changed before they could run";
+        return "no leader had run them when the job's schedule changed";
     }
     if (record->next >= drain->from_ms && record->next <= drain->until_ms) {
         return "the last leader was draining, and no other was there to run them in time";

@@ -215,8 +215,11 @@ it('a poll keeps nothing of its passes', async (t) => {
   await election.elect();
   const heapAfter = async (passes) => {
     for (let n = 0; n < passes; n++) await election.runNow('due');
-    await sleep(10);
-    collect();
+    // The test runner tracks each promise, and forgets it only in a turn after its collection.
+    for (let round = 0; round < 3; round++) {
+      await sleep(10);
+      collect();
+    }
     return getHeapStatistics().used_heap_size;
   };
   const before = await heapAfter(1000);

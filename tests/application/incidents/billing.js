@@ -38,7 +38,11 @@ module.exports = {
     const incident = await begin('billing', billing);
     const { body: label } = await site.request('POST /hang', standby);
 
-    const problem = await incident.named('work-failing', label, 60, { members: [leader] });
+    const inMetric = (await incident.idOf(label)).slice(0, 8);
+    const problem = await incident.named('work-failing', label, 60, {
+      members: [leader],
+      inMetric,
+    });
     assert.ok((await incident.remedy(problem)).includes(label));
     assert.match(problem.message, /Restart that process/);
     await billing.retire(standby, 'SIGKILL');

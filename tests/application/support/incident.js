@@ -32,9 +32,11 @@ class Incident {
   /**
    * Waits for the problem in `interrex check`, and then on the `members`. `seconds` is the time that core/features/problems/README.md
    * states. The list may have other problems only of the kinds in `beside`. Its message must come to match `says`.
+   * The metric shows no private text, so it may have the name `inMetric` instead.
    */
-  async named(kind, name, seconds, { beside = [], members, says = /./ } = {}) {
-    const find = (list) => list.find((problem) => problem.kind === kind && problem.name === name);
+  async named(kind, name, seconds, { beside = [], members, says = /./, inMetric = name } = {}) {
+    const finder = (wanted) => (list) => list.find((it) => it.kind === kind && it.name === wanted);
+    const find = finder(name);
     const isSaid = (list) => says.test(find(list)?.message ?? '');
     const list = await this.#until(
       () => this.#operator.check(),
@@ -47,7 +49,7 @@ class Incident {
       list.filter((problem) => problem !== find(list) && !beside.includes(problem.kind)),
       [],
     );
-    await this.#onMembers(find, `${kind} appears`, members);
+    await this.#onMembers(find, `${kind} appears`, members, finder(inMetric));
     return find(list);
   }
 
@@ -66,6 +68,17 @@ class Incident {
     await this.#until(() => this.#operator.run(command), matches, 0, `${verb} shows ${pattern}`);
   }
 
+  /** The id of the member with this label. */
+  async idOf(label) {
+    const command = `interrex members --json --name ${this.#operator.name} --url "$REDIS_URL"`;
+    const { output } = await this.#operator.run(command);
+    const members = output
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    return members.find((member) => member.label === label).id;
+  }
+
   /** Waits until nothing reports any problem. */
   async cleared(seconds = 0) {
     await this.#isHealthy(seconds);
@@ -78,14 +91,19 @@ class Incident {
     await this.#onMembers(isEmpty, 'there is no problem');
   }
 
-  async #onMembers(isWanted, what, members = this.#operator.service.serving) {
+  async #onMembers(
+    isWanted,
+    what,
+    members = this.#operator.service.serving,
+    isInMetric = isWanted,
+  ) {
     const operator = this.#operator;
     for (const member of members) {
       const problems = () => operator.problems(member);
       const metric = async () =>
         (await operator.metric(member)).filter(({ election }) => election === operator.name);
       await this.#until(problems, isWanted, 0, `${what} in problems() of ${member.name}`);
-      await this.#until(metric, isWanted, 0, `${what} in the metric of ${member.name}`);
+      await this.#until(metric, isInMetric, 0, `${what} in the metric of ${member.name}`);
     }
   }
 

@@ -30,8 +30,14 @@ function slowDown(project) {
   }
   project.replace(`${features}/periods.ts`, '1000, work', '10_000, work');
   project.replace(`${features}/periods.ts`, 'Interval(1000', 'Interval(10_000');
-  project.replace(`${features}/leadership.ts`, '(500)\n  async', '(5000)\n  async');
-  project.replace(`${features}/leadership.ts`, '(500)', '(5000)');
+  for (const timer of ['@Interval', '@LeaderPoll']) {
+    project.replace(
+      `${features}/leadership.ts`,
+      `${timer}(500)\n  async`,
+      `${timer}(5000)\n  async`,
+    );
+    project.replace(`${features}/leadership.ts`, `${timer}(500)`, `${timer}(5000)`);
+  }
   project.replace(`${features}/feeds.ts`, 'sleep(100,', 'sleep(2000,');
   project.replace('src/shop/waiting.ts', 'sleep(50)', 'sleep(1000)');
 }

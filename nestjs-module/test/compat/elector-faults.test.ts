@@ -60,6 +60,10 @@ describe('electors on PostgreSQL', () => {
     const config = { lockId: freshLock(), leaseDuration: NEVER };
     const first = await elector(dataSource, config);
     const second = await elector(dataSource, config);
+    // A row is rewritten at most once per heartbeat, and a leader that sees no candidate does not wait for one.
+    await until('both are candidates', () => {
+      return first.election!.members().filter(({ candidate }) => candidate).length === 2;
+    });
     const released = first.release();
     assert.equal(first.amILeader(), false);
     await released;

@@ -68,7 +68,7 @@ const CONTEXT = `
   import { feedQueue } from 'interrex/bullmq';
   import { postgresOutbox, redisStream } from 'interrex/sources';
   import { statusPage } from 'interrex/status';
-  import { FeedQueue, LeaderElectionModule, WhileLeader } from '@interrex/nestjs';
+  import { FeedQueue, LeaderElectionModule, LeaderPoll, WhileLeader } from '@interrex/nestjs';
   import { LeaderCron, LeaderInterval } from '@interrex/nestjs/schedule';
   import type { JobRun, Leadership } from 'interrex';
   import type { FeedContext } from '@interrex/nestjs';

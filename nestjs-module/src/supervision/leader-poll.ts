@@ -37,7 +37,7 @@ const OTHER_CALLERS = {
  * shutdown waits for one up to `drainLimit`, and its fenced adds belong to its term. A pass is supervised like a
  * `@WhileLeader` method, but the instance hands over for failures only once until a pass succeeds on it or another joins.
  *
- * Example: `@LeaderPoll(1000) async poll() { for (const it of await this.due()) await this.remind(it); }`
+ * Example: `@LeaderPoll(1000) async poll() { for (const it of await due()) await remind(it); }`
  *
  * @param interval - in milliseconds
  */

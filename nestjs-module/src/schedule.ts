@@ -38,7 +38,7 @@ instrumentation.asInterval = (call, { periodMs, key }) =>
  * `@Cron` for several instances: each has the cron, and only the leader runs it. A tick starts at most once, unless
  * `retry` has an interrupted run repeated. The method receives its `JobRun`, and must return a promise.
  *
- * Example: `@LeaderCron('0 3 * * *', { name: 'report', timeZone: 'UTC', retry: true }) async report({ tick }: JobRun) { … }`
+ * Example: `@LeaderCron('0 3 * * *', { name: 'report', timeZone: 'UTC', retry: true }) async report({ tick }: JobRun) { await sendReport(tick); }`
  *
  * @param cronTime - as for `@Cron`
  * @param options - those of `@Cron` and of `every()`, and also `election` and `passRun`

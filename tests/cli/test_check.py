@@ -248,10 +248,7 @@ def test_all_name_a_ledger_that_cannot_be_used(redis, caplog, harm, repair, code
         assert cause in leader.problems()[0].message
         runs.clear()
         redis.call(*repair.split())
-        eventually(
-            lambda: runs and "store-unreachable" not in dict(named(leader.problems())),
-            within=60,  # it can take the member's timeout of 30 s
-        )
+        eventually(lambda: runs and "store-unreachable" not in dict(named(leader.problems())))
 
 
 def test_a_store_that_does_not_answer_is_a_problem():

@@ -56,11 +56,13 @@ static int64_t poll_interval(const irx_engine *e)
 }
 
 /* Once per interval, give or take 10%, so that members do not march in step. A lock's waiter without
- * a presence, as behind a pooler, is not notified of the release. */
+ * a presence, as behind a pooler, is not notified of the release. Nor is a register's next owner of
+ * a repair, for which a leader's jobs wait. */
 int64_t irx__next_poll(irx_engine *e, bool knows_expiry)
 {
     const bool is_unnotified =
-        e->is_lock && irx__rows_outlast(e) && irx_id_none(e->process) && IRX__RULE(LOCK_POLLS);
+        (e->is_lock && irx__rows_outlast(e) && irx_id_none(e->process) && IRX__RULE(LOCK_POLLS)) ||
+        (e->overtakes && !irx__claimable_format(e));
     const int64_t usual_ns = knows_expiry ? e->options.timeout_ns : poll_interval(e);
     const int64_t interval_ns = is_unnotified ? e->options.heartbeat_ns : usual_ns;
     int64_t spread = interval_ns / 5;

@@ -168,6 +168,22 @@ static void a_leaders_register_asks_again_within_a_heartbeat(void **state)
     }
 }
 
+/* No notification announces the repair. */
+static void a_leaders_register_is_claimed_soon_after_its_format_is_repaired(void **state)
+{
+    (void)state;
+    irx_record record = held(id_of(2), 7, 3);
+    record.format = IRX_FORMAT + 1;
+    irx__engine_recast(d->engine, true, true);
+    driver_add_member(d, id_of(2), 1); /* so that it is not the first standby, which reads often */
+    driver_add_member(d, id_of(3), 2);
+    driver_join(d, &record);
+    assert_int_equal(d->op.id, 0);
+    record.format = IRX_FORMAT;
+    driver_wait(d, 330, &record);
+    assert_true(driver_asks(d, IRX_OP_CLAIM));
+}
+
 /* The hint is not spent before a READ has shown what it was about: the next poll may be far off. */
 static void a_refused_reading_keeps_its_hint(void **state)
 {
@@ -249,6 +265,7 @@ int main(void)
         TEST(a_leader_repeats_a_refused_renewal_within_a_heartbeat),
         TEST(hints_do_not_delay_the_claim_of_a_register),
         TEST(a_leaders_register_asks_again_within_a_heartbeat),
+        TEST(a_leaders_register_is_claimed_soon_after_its_format_is_repaired),
         SAFE(a_refused_reading_keeps_its_hint),
         SAFE(a_full_table_is_rid_of_the_dead_first),
         SAFE(a_struck_member_joins_again),

@@ -44,6 +44,14 @@ def test_the_manual_page_has_every_command_and_option():
             assert f"fB{option}fR" in page
 
 
+def test_each_example_of_the_manual_page_names_its_backend():
+    page = interrex("man").replace("\\", "")
+    examples = re.findall(r"\.RS\n(.*?)\.RE\n", page.split(".SH EXAMPLES")[1], re.DOTALL)
+    assert examples
+    for example in examples:
+        assert "--url " in example or "INTERREX_URL=" in example, example
+
+
 def test_groff_has_no_warning():
     page = output("groff", "-man", "-ww", "-Tutf8", "-P-cbou", text=interrex("man"))
     for heading in ("NAME", "COMMANDS", "OPTIONS", "ENVIRONMENT", "EXIT STATUS", "EXAMPLES"):

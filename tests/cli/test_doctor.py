@@ -146,6 +146,7 @@ def test_who_hears_at_once_of_a_leaders_end(doctor, redis):
         elsewhere.recv(100)
         found = doctor("--url", redis.url)[1]["links"]["found"]
         assert found.startswith("participating processes: 2, on this machine: 1;")
+        assert "others by default wait for its lease" in found
 
 
 def test_an_eviction_that_may_drop_the_record(doctor, redis):
@@ -313,6 +314,7 @@ def test_a_postgres_that_may_forget(doctor):
         server.end()
     assert (status, states(found)) == (0, {"fsync": "warning"})
     assert found["guarantee"]["found"].startswith("term: ")
+    assert "takeover=safe with profile=steady" in found["guarantee"]["mend"]
 
 
 # ---- local ---------------------------------------------------------------------------------------

@@ -62,7 +62,7 @@ static void tell_durability(doctor *d, const irx__pg_greeting *greeting)
     } else {
         doctor_tell(d, "fsync", DOCTOR_WARNING, "set fsync to on, and reload the server",
                     "off: after a machine crash the server may lose the leader's record, so "
-                    "takeover=safe is no safer than fast");
+                    "takeover=safe is no safer than the default");
     }
 }
 
@@ -223,8 +223,9 @@ void doctor_postgres(doctor *d, const irx_url *url)
         d->safe = greeting.durable && !plural ? IRX_GUARANTEE_EXCLUSIVE : IRX_GUARANTEE_TERM;
         doctor_tell_guarantee(
             d, class,
-            plural ? "with a single host in the URL, takeover=safe never has two leaders"
-                   : "with fsync on, takeover=safe never has two leaders");
+            plural ? "with a single host in the URL, takeover=safe with profile=steady never has "
+                     "two leaders"
+                   : "with fsync on, takeover=safe with profile=steady never has two leaders");
     }
     doctor_close(d, class, medium);
 }

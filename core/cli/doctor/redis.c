@@ -165,9 +165,10 @@ static void tell_links(doctor *d, irx_medium *medium)
     if (all > 0) {
         doctor_tell(d, "links", DOCTOR_OK, NULL,
                     "participating processes: %d, on this machine: %d; when a leader dies, "
-                    "processes on its machine notice at once, and others poll every %d ms (the "
-                    "counts cover all databases of this server, and a process can count more than "
-                    "once if its elections have different settings)",
+                    "processes on its machine notice at once, and others by default wait for its "
+                    "lease, or with the profile fast poll every %d ms (the counts cover all "
+                    "databases of this server, and a process can count more than once if its "
+                    "elections have different settings)",
                     all, here, (int)d->settings->probe_ms);
     }
 }
@@ -243,7 +244,8 @@ void doctor_redis(doctor *d, const irx_url *url)
             d, &irx__medium_redis,
             one ? "exclusive needs a server whose scripts can read its identity from INFO"
                 : "a partitioned primary keeps its leader for a while; a single server with "
-                  "takeover=safe, or redis+quorum:// with three, never has two leaders");
+                  "takeover=safe and profile=steady, or redis+quorum:// with three, never has two "
+                  "leaders");
     }
     try_each(d, url);
 }

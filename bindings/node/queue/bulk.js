@@ -6,7 +6,7 @@
 const { configError } = require('../common/error.js');
 const { shown } = require('../common/values.js');
 
-/** More jobs than this keep Redis busy for a good part of an election's default timeout. */
+/** More jobs than this keep Redis busy for long enough to delay its other clients. */
 const LARGE = 5000;
 
 /** @typedef {{ children?: Entry[] }} Entry A job, or a flow of jobs. */
@@ -112,7 +112,7 @@ class Bulks {
         : 'To add them in parts, fence the queue with { chunk: 1000 }';
     this.#warn(
       configError(
-        `addBulk sends ${jobs} jobs in one transaction, which blocks Redis and can cost the leadership. ${advice}`,
+        `addBulk sends ${jobs} jobs in one transaction, which blocks Redis for all other clients, and can cost the leadership if its lease is short. ${advice}`,
         'chunk',
       ),
     );

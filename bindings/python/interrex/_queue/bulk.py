@@ -13,7 +13,7 @@ from interrex._errors import ConfigError, InterrexError
 
 Entries = Sequence[Mapping[str, Any]]
 
-# More jobs than this keep Redis busy for a good part of an election's default timeout.
+# More jobs than this keep Redis busy for long enough to delay its other clients.
 LARGE = 5000
 
 
@@ -72,6 +72,6 @@ class Bulks:
             else "To add them in parts, fence the queue with chunk=1000"
         )
         self._warn(
-            f"addBulk sends {jobs} jobs in one transaction, which blocks Redis and can cost the "
-            f"leadership. {advice}"
+            f"addBulk sends {jobs} jobs in one transaction, which blocks Redis for all other "
+            f"clients, and can cost the leadership if its lease is short. {advice}"
         )

@@ -62,11 +62,13 @@ static const irx__option_row table[] = {
          "leader's lease expires. With either, the profile is steady only if you name it",
          "fast", "safe"),
     TIME(probe, IRX_PROBE_LEAST_MS, IRX_PROBE_MOST_MS, "25",
-         "how often the first standby checks the leader's presence"),
-    WORD(links, access.links, "host",
-         "host: members on the leader's machine notice at once when its process ends; tcp: members "
-         "on other machines do too; off: rely on the backend alone",
-         "host", "tcp", "off"),
+         "how often the first standby checks the leader's presence; unused under the profile "
+         "steady"),
+    WORD(
+        links, access.links, "host",
+        "host: members on the leader's machine notice at once when its process ends; tcp: members "
+        "on other machines do too, except under the profile steady; off: rely on the backend alone",
+        "host", "tcp", "off"),
     ROW("links_port", "links_port", IRX_OPTION_COUNT, access.links_port, 0, 65535, "0",
         "with links=tcp: the port to listen on; 0: any"),
     TEXT(label, IRX_LABEL_MAX, NULL, "this member's display name; host:pid by default"),

@@ -83,11 +83,14 @@ export interface CommonOptions<Meta, Text = never> {
    * `fast` the default profile.
    */
   takeover?: 'fast' | 'safe' | undefined;
-  /** How often the first standby checks the leader's presence, in milliseconds (Redis, PostgreSQL). Default 25. */
+  /**
+   * How often the first standby checks the leader's presence, in milliseconds (Redis, PostgreSQL). The profile `steady`
+   * does not use it. Default 25.
+   */
   probe?: number | Text | undefined;
   /**
-   * How members detect that the leader's process has ended (Redis). `host`: at once on the same machine, through a
-   * direct connection; `tcp`: on other machines too; `off`: only through the backend. Default `host`.
+   * How members detect that the leader's process has ended. `host`: at once on the same machine; `tcp`: on other
+   * machines too, but only on Redis and not under the profile `steady`; `off`: only through the backend. Default `host`.
    */
   links?: 'host' | 'tcp' | 'off' | undefined;
   /** With `links: 'tcp'`: the port to listen on; 0: any. Default 0. */

@@ -6,8 +6,9 @@ export interface WithLockOptions {
   /** Ends the wait. It does not interrupt the function. */
   signal?: AbortSignal | undefined;
   /**
-   * How long the lock lasts without a renewal, in milliseconds: from three heartbeats to ten minutes. It is renewed, so it
-   * need not cover the work. On Redis, PostgreSQL and etcd the default is 15,000, unless the election sets `timeout`.
+   * How long the lock lasts without a renewal, in milliseconds, up to ten minutes. It is renewed, so it need not cover
+   * the work. On Redis, PostgreSQL and etcd the default is 15,000, unless the election sets `timeout`. The least is 900
+   * there, or three heartbeats if the election has other timing.
    */
   lease?: number | string | undefined;
   /** Ends the lock with its holder's connection. A crash then frees it sooner, but a reset can let a second caller in. */

@@ -85,9 +85,11 @@ class Election(ThreadCalls, ThreadPeriods, ThreadPolls, ThreadLocks, QueueFencin
         waits for its lease. Either makes ``"fast"`` the default profile.
     probe : float, default 0.025
         Seconds between the first standby's checks of the leader's presence (Redis, PostgreSQL).
+        The profile ``"steady"`` does not use it.
     links : {"host", "tcp", "off"}, default "host"
-        How members detect that the leader's process has ended (Redis). ``"host"``: at once on the
-        same machine; ``"tcp"``: on other machines too; ``"off"``: only through the backend.
+        How members detect that the leader's process has ended. ``"host"``: at once on the same
+        machine; ``"tcp"``: on other machines too, but only on Redis and not under the profile
+        ``"steady"``; ``"off"``: only through the backend.
     links_port : int, default 0
         With ``links="tcp"``: the port to listen on; 0 is any.
     label : str, optional

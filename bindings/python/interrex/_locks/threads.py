@@ -108,8 +108,9 @@ class ThreadLocks:
         timeout : float or None, default 0.0
             Seconds to wait while the key is taken; None is no limit.
         lease : float, optional
-            Seconds that the lock lasts without a renewal, from three heartbeats to 600. On Redis,
-            PostgreSQL and etcd the default is 15, unless the election sets ``timeout``.
+            Seconds that the lock lasts without a renewal, up to 600. On Redis, PostgreSQL and etcd
+            the default is 15, unless the election sets ``timeout``. The least is 0.9 there, or
+            three heartbeats if the election has other timing.
         takeover : "fast", optional
             End the lock with its holder's connection. A crash then frees it sooner, but a reset
             can let a second caller in.

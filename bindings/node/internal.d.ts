@@ -52,7 +52,7 @@ export function isInterruption(error: unknown, leadership: api.Leadership): bool
 export function enter<D, T>(as: api.Leadership, details: D, fn: (it: api.CurrentWork & D) => T): T;
 /** Whether a call's `key` has the type with which it was listed. */
 export function hasListedKey(context: object): boolean;
-/** Adds properties to the copy of a handler's error that its caller gets. */
+/** Adds properties to the copy of a handler's error that its caller gets. An undefined one withholds the error's own. */
 export function setDetails(error: Error, details: object): void;
 
 export function ofElection(election: api.Election): ElectionInternals;

@@ -31,7 +31,7 @@ function detailsOf(error, types) {
       ['string', 'number', 'boolean'].includes(typeof value) &&
       !['name', 'message', 'stack'].includes(key),
   );
-  const all = [...scalars, ...Object.entries(error[DETAILS] ?? {})];
+  const all = Object.entries({ ...Object.fromEntries(scalars), ...error[DETAILS] });
   return Object.fromEntries(all.filter(([, value]) => types?.includes(typeof value) ?? true));
 }
 

@@ -5,6 +5,7 @@ import { setDetails } from 'interrex/internal';
 import { prototypeChain } from '../common/metadata.js';
 import { microservices } from '../common/microservices.js';
 import type { Classes } from './json-parts.js';
+import { hasRules } from './transformer.js';
 
 interface Details {
   isHttp?: true;
@@ -57,7 +58,10 @@ export async function packError(error: unknown, classes: Classes): Promise<boole
     if (rpc && (held === error || !(held instanceof Error)))
       details.rpcClass = nearest(errorsOf(rpc));
   }
-  setDetails(error as Error, details);
+  // Without its class's rules, a filter that serializes the copy would show the fields that they hide.
+  const withheld = !keepsClass && hasRules(error) ? Object.keys(error) : [];
+  const blanks = Object.fromEntries(withheld.map((key) => [key, undefined]));
+  setDetails(error as Error, { ...blanks, ...details });
   return keepsClass;
 }
 

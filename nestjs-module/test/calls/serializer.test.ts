@@ -1,7 +1,7 @@
 /** What a route with `ClassSerializerInterceptor` returns for a remote result, and which results and arguments are refused. */
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { ClassSerializerInterceptor } from '@nestjs/common';
+import { ClassSerializerInterceptor, ConflictException } from '@nestjs/common';
 import { LeaderElectionTestingModule, RunOnLeader } from '@interrex/nestjs';
 import {
   Exclude,
@@ -12,7 +12,7 @@ import {
   Type,
 } from 'class-transformer';
 import { boot } from '../support.js';
-import { closeSites, FAILED, shopWith, startSites } from './serializer-support.js';
+import { type Classes, closeSites, FAILED, shopWith, startSites } from './serializer-support.js';
 
 const { intercept, transformToPlain } = Object.getOwnPropertyDescriptors(
   ClassSerializerInterceptor.prototype,
@@ -317,5 +317,40 @@ describe("a remote method's argument", () => {
       200,
       { ...parsed, range, role: 'guest' },
     ]);
+  });
+});
+
+describe('a remote error whose class hides fields', () => {
+  afterEach(closeSites);
+
+  class Declined extends ConflictException {
+    reason = 'expired';
+    @Exclude() card = 'secret';
+    @Exclude() pin = 1234;
+  }
+
+  async function thrownWith(classes: Classes, error: Error) {
+    const { leader, standby } = await startSites(classes);
+    leader.shop.make = () => Promise.reject(error);
+    return standby.shop.get().then(
+      () => assert.fail('the call succeeded'),
+      (thrown: Declined) => thrown,
+    );
+  }
+
+  it('keeps its rules if its class is declared', async () => {
+    const error = await thrownWith({ Declined }, new Declined('declined'));
+    assert.deepEqual([error.card, instanceToPlain(error).card], ['secret', undefined]);
+  });
+
+  it('otherwise arrives with its status and message, and without its fields', async () => {
+    const error = await thrownWith({}, new Declined('declined'));
+    assert.deepEqual([error.getStatus(), error.message], [409, 'declined']);
+    assert.deepEqual([error.card, error.pin, error.reason], [undefined, undefined, undefined]);
+  });
+
+  it('loses them also if it is too large to arrive whole', async () => {
+    const error = await thrownWith({}, new Declined({ text: 'x'.repeat(100_000) }));
+    assert.deepEqual([error.getStatus(), error.pin], [409, undefined]);
   });
 });

@@ -70,8 +70,10 @@ export const sql: {
 export interface ServiceOptions {
   /** What the requests write to. */
   resource: string;
-  /** Stores the highest token when several processes serve the resource. Default: this process's memory. */
+  /** Stores the highest token. It is required, unless `memory` is true. */
   redis?: RedisClient | undefined;
+  /** True keeps the highest token in this process instead, where other processes do not see it and a restart loses it. */
+  memory?: boolean | undefined;
 }
 
 /**

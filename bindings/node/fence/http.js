@@ -1,6 +1,6 @@
 'use strict';
 // The fence of a service: requests say which leadership sends them, and the service refuses those of a deposed leader. The
-// greatest token is remembered in this process or, where several serve, in Redis.
+// greatest token is remembered in Redis or, on request, in this process.
 
 const { configError } = require('../common/error.js');
 const { refuseUnknown, shown } = require('../common/values.js');
@@ -31,11 +31,17 @@ const refuse = (status, code, message) => ({ status, body: { code, message } });
 
 /** Resolves to null, or to what a request is refused with. Rejects where Redis does not answer. */
 function guard(options) {
-  refuseUnknown(options, ['resource', 'redis'], '');
-  const { resource, redis } = options;
+  refuseUnknown(options, ['resource', 'redis', 'memory'], '');
+  const { resource, redis, memory } = options;
   if (typeof resource !== 'string' || resource === '') {
     throw configError(
       `resource is ${shown(resource)}: it must name what the requests write to, as in "stock"`,
+    );
+  }
+  if (Boolean(redis) === (memory === true)) {
+    throw configError(
+      'the fence needs one place for the highest token. Pass a Redis client as redis. Or pass memory: true if ' +
+        "the service has one process, and may accept a former leader's request after a restart",
     );
   }
   const raise = redis ? (token) => redisFence.run(redis, { resource, token }) : register(resource);

@@ -70,7 +70,7 @@ for (const [name, serve] of Object.entries(services)) {
       await store.stop();
     });
 
-    async function service(t, options) {
+    async function service(t, options = { redis: client, resource: freshName() }) {
       const written = [];
       const { port, close } = await serve({ resource: 'orders', ...options }, written);
       t.after(close);
@@ -85,7 +85,7 @@ for (const [name, serve] of Object.entries(services)) {
     }
 
     it('refuses a leader that was stopped between its check and its request', async (t) => {
-      const { url, written, post } = await service(t);
+      const { url, written, post } = await service(t, { memory: true });
       const election = { name: freshName(), url: store.url, heartbeat: 50, timeout: 250 };
       const child = run(t, SENDER, { election, url });
       assert.match(await child.line('sent'), /^204/);
@@ -124,7 +124,7 @@ for (const [name, serve] of Object.entries(services)) {
 
     for (const where of ['in this process', 'in Redis']) {
       it(`remembers the greatest token ${where}`, async (t) => {
-        const options = where === 'in Redis' ? { redis: client } : {};
+        const options = where === 'in Redis' ? { redis: client } : { memory: true };
         const { post } = await service(t, options);
         const statuses = [];
         for (const by of [token(9), token(9), token(10), token(9), token(10, 'f'.repeat(32))])
@@ -149,6 +149,16 @@ for (const [name, serve] of Object.entries(services)) {
 }
 
 describe('the fence of a service', () => {
+  it('needs exactly one place for the highest token', () => {
+    const unclear = [{}, { redis: undefined }, { memory: 'false' }, { memory: true, redis: {} }];
+    for (const make of [http.express, http.fastify])
+      for (const options of unclear)
+        assert.throws(() => make({ resource: 'orders', ...options }), {
+          code: 'CONFIG',
+          message: /as redis\. Or pass memory: true/,
+        });
+  });
+
   it('refuses options that it does not know, and a resource without a name', () => {
     for (const make of [http.express, http.fastify]) {
       assert.throws(() => make({ resource: '' }), { code: 'CONFIG', message: /resource is ""/ });

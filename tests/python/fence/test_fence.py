@@ -146,7 +146,7 @@ def post(url: str, headers: dict[str, str], body: str = "x") -> tuple[int, dict[
 
 def test_a_service_refuses_a_leader_that_was_paused_before_its_request(paused) -> None:
     written = []
-    with served(written) as url:
+    with served(written, memory=True) as url:
 
         def write(token: Token) -> None:
             assert post(url, fence.http.headers(token), "new") == (204, {})
@@ -157,7 +157,7 @@ def test_a_service_refuses_a_leader_that_was_paused_before_its_request(paused) -
 
 def test_a_service_says_what_is_wrong_with_the_header() -> None:
     written = []
-    with served(written) as url:
+    with served(written, memory=True) as url:
         status, body = post(url, {})
         assert (status, body["code"]) == (428, "TOKEN")
         for text in ["", "7", "None", f"7-{INCARNATION}x", "9" * 5000, "\u00b2-" + INCARNATION]:
@@ -172,7 +172,7 @@ def test_a_service_says_what_is_wrong_with_the_header() -> None:
 def test_a_service_remembers_the_greatest_token(where: str, own_redis: RedisServer) -> None:
     def options():
         client = redis.asyncio.Redis.from_url(own_redis.url) if where == "redis" else None
-        return {"redis": client}
+        return {"redis": client, "memory": client is None}
 
     tokens = [of_term(9), of_term(9), of_term(10), of_term(9), of_term(10, "f" * 32)]
     with served([], **options()) as url:
@@ -181,6 +181,14 @@ def test_a_service_remembers_the_greatest_token(where: str, own_redis: RedisServ
     with served([], **options()) as url:
         status, _ = post(url, fence.http.headers(of_term(9)))
         assert status == (409 if where == "redis" else 204)
+
+
+@pytest.mark.parametrize(
+    "options", [{}, {"redis": None}, {"memory": "false"}, {"memory": True, "redis": object()}]
+)
+def test_a_service_needs_exactly_one_place_for_the_highest_token(options) -> None:
+    with pytest.raises(ConfigError, match=r"as redis\. Or pass memory=True"):
+        fence.http.Middleware(None, resource="orders", **options)
 
 
 def test_clients_of_asyncio_are_awaited(own_redis: RedisServer) -> None:

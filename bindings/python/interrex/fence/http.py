@@ -1,7 +1,7 @@
 """The fence of a service: it refuses the requests of a deposed leader.
 
-Each request carries its leader's fencing token. The greatest token is remembered in this process
-or, where several serve, in Redis.
+Each request carries its leader's fencing token. The greatest token is remembered in Redis or, on
+request, in this process.
 """
 
 from __future__ import annotations
@@ -40,13 +40,23 @@ class Middleware:
     resource : str
         What the requests write to.
     redis : redis.asyncio.Redis, optional
-        Where the greatest token is remembered when several processes serve.
+        Stores the highest token. It is required, unless `memory` is true.
+    memory : bool, default False
+        True keeps the highest token in this process instead, where other processes do not see it
+        and a restart loses it.
     """
 
-    def __init__(self, app: App, resource: str, redis: Any = None) -> None:
+    def __init__(self, app: App, resource: str, redis: Any = None, *, memory: bool = False) -> None:
         if not isinstance(resource, str) or not resource:
             raise ConfigError(
                 f"resource is {resource!r:.60}: it must name what the requests write to", "CONFIG"
+            )
+        if (redis is not None) == (memory is True):
+            raise ConfigError(
+                "the fence needs one place for the highest token. Pass a Redis client as redis. Or "
+                "pass memory=True if the service has one process, and may accept a former leader's "
+                "request after a restart",
+                "CONFIG",
             )
         self._app = app
         self._resource = resource

@@ -95,8 +95,7 @@ const logAttempts = (member, log) =>
 const hasListedKey = (context) => IS_LISTED in context;
 
 /** @param {Error} error @param {object} value */
-const setDetails = (error, value) =>
-  Reflect.defineProperty(error, DETAILS, { value, configurable: true });
+const setDetails = (error, value) => void DETAILS.set(error, value);
 
 module.exports = {
   AS_JOB,

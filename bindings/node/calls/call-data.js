@@ -6,8 +6,12 @@ const { InterrexError } = require('../common/error.js');
 const { decode, encode } = require('../common/json.js');
 
 const NOTHING = Buffer.alloc(0);
-/** On an error: what else its caller is to get. @interrex/nestjs uses it for an HttpException. */
-const DETAILS = Symbol.for('interrex.details');
+/**
+ * What else an error's caller is to get, such as an HttpException's status. It is no property, because an error can be frozen.
+ * All copies of this package share it.
+ * @type {WeakMap<object, object>}
+ */
+const DETAILS = (Object(globalThis)[Symbol.for('interrex.details')] ??= new WeakMap());
 const TEXT_MAX = 700; // characters, which fit every backend at six bytes each
 
 /** The core knows the limit. @param {string} what @param {unknown} value */
@@ -31,7 +35,7 @@ function detailsOf(error, types) {
       ['string', 'number', 'boolean'].includes(typeof value) &&
       !['name', 'message', 'stack'].includes(key),
   );
-  const all = Object.entries({ ...Object.fromEntries(scalars), ...error[DETAILS] });
+  const all = Object.entries({ ...Object.fromEntries(scalars), ...DETAILS.get(error) });
   return Object.fromEntries(all.filter(([, value]) => types?.includes(typeof value) ?? true));
 }
 

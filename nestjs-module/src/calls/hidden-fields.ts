@@ -27,6 +27,24 @@ export function protectedKeys(instance: Fields): string[] {
   });
 }
 
+/** During a deploy, the sender's class can have a hidden field of which this release of the class knows nothing. */
+export function dropUnprotected(instance: Fields, keys: string[]): void {
+  const own = keys.length > 0 ? protectedKeys(instance) : [];
+  for (const key of keys) if (!own.includes(key)) Reflect.deleteProperty(instance, key);
+}
+
+/** The value's JSON, without the protected fields of any instance in it. */
+export function withoutProtected(value: object): unknown {
+  const keysOf = new Map<unknown, string[]>();
+  const text = JSON.stringify(value, function (this: Fields, key, json: unknown) {
+    if (keysOf.get(this)?.includes(key)) return undefined;
+    const original = this[key];
+    if (Object(original) === original) keysOf.set(json, protectedKeys(original as Fields));
+    return json;
+  });
+  return JSON.parse(text);
+}
+
 /** Unlike {@link protectedKeys}, this passes the rules with which a DTO parses and renames the fields of a request. */
 export function hidesFields(instance: Fields): boolean {
   const rules = rulesOf(Reflect.getPrototypeOf(instance));

@@ -4,18 +4,22 @@ import { InterrexError } from 'interrex';
 import { setDetails } from 'interrex/internal';
 import { prototypeChain } from '../common/metadata.js';
 import { microservices } from '../common/microservices.js';
+import { dropUnprotected, type Fields, protectedKeys, withoutProtected } from './hidden-fields.js';
 import type { Classes } from './json-parts.js';
 import { hasRules } from './transformer.js';
 
 interface Details {
   isHttp?: true;
   status?: number;
-  response?: string | object;
+  response?: unknown;
   /** Absent if it is the error's name. */
   httpClass?: string;
   rpcClass?: string;
   rpcError?: unknown;
   declaredClass?: string;
+  /** The fields need the class's rules. Unlike the class and `protects`, a boolean also arrives with an error that is too large. */
+  needsRules?: true;
+  protects?: string[];
 }
 
 const known = new WeakMap<object, Classes>();
@@ -30,6 +34,10 @@ function errorsOf(exports: object): Classes {
 }
 
 const loadRpc = () => microservices().catch(() => undefined);
+
+/** The instances in a body lose their classes. `toJSON` leaves it to the election to deal with a body that JSON cannot carry. */
+const packBody = (body: unknown) =>
+  typeof body === 'object' && body !== null ? { toJSON: () => withoutProtected(body) } : body;
 
 /** Adds what the caller needs to rebuild the error. Resolves with whether its own class arrives. */
 export async function packError(error: unknown, classes: Classes): Promise<boolean> {
@@ -46,7 +54,7 @@ export async function packError(error: unknown, classes: Classes): Promise<boole
     Object.assign(details, {
       isHttp: true,
       status: error.getStatus(),
-      response: error.getResponse(),
+      response: packBody(error.getResponse()),
     });
     const name = nearest(errorsOf(common));
     if (name !== error.name) details.httpClass = name;
@@ -54,10 +62,12 @@ export async function packError(error: unknown, classes: Classes): Promise<boole
     const rpc = await loadRpc();
     const held = rpc && error instanceof rpc.RpcException ? error.getError() : undefined;
     // The objects on a wrapped Error often hold credentials, so it stays an internal error.
-    if (!(held instanceof Error)) details.rpcError = held;
+    if (!(held instanceof Error)) details.rpcError = packBody(held);
     if (rpc && (held === error || !(held instanceof Error)))
       details.rpcClass = nearest(errorsOf(rpc));
   }
+  if (keepsClass && hasRules(error))
+    Object.assign(details, { needsRules: true, protects: protectedKeys(error as Fields) });
   // Without its class's rules, a filter that serializes the copy would show the fields that they hide.
   const withheld = !keepsClass && hasRules(error) ? Object.keys(error) : [];
   const blanks = Object.fromEntries(withheld.map((key) => [key, undefined]));
@@ -68,22 +78,34 @@ export async function packError(error: unknown, classes: Classes): Promise<boole
 /** Rejects with the method's error if the call failed with one, and otherwise with the call's. */
 export async function unpackError(error: unknown, classes: Classes): Promise<never> {
   if (!(error instanceof InterrexError) || error.code !== 'HANDLER_FAILED') throw error;
-  const cause = error.cause as Error & Details;
+  const cause = error.cause as Error & Details & Fields;
   const { name, message, stack } = cause;
-  const { isHttp, httpClass, rpcClass, rpcError, declaredClass, ...fields } = cause;
+  const { isHttp, httpClass, rpcClass, rpcError, declaredClass, needsRules, protects, ...fields } =
+    cause;
   const rpc = rpcClass === undefined ? undefined : await loadRpc();
   let rebuilt: Error = cause;
   let prototype: object | undefined =
     name === 'InterrexError' ? InterrexError.prototype : undefined;
   if (isHttp) {
-    rebuilt = new common.HttpException(cause.response ?? message, cause.status!);
+    rebuilt = new common.HttpException(
+      (cause.response as object | undefined) ?? message,
+      cause.status!,
+    );
     prototype = errorsOf(common).get(httpClass ?? name);
   } else if (rpc) {
     rebuilt = new rpc.RpcException((rpcError as object | undefined) ?? message);
     prototype = errorsOf(rpc).get(rpcClass!);
   }
-  delete cause.declaredClass;
+  for (const key of ['declaredClass', 'needsRules', 'protects']) Reflect.deleteProperty(cause, key);
   Object.assign(rebuilt, fields, { name, message, stack });
   prototype = classes.get(declaredClass!) ?? prototype;
-  throw prototype ? Object.setPrototypeOf(rebuilt, prototype) : rebuilt;
+  if (prototype) Object.setPrototypeOf(rebuilt, prototype);
+  if (needsRules) {
+    const own = Object.keys(fields).filter((it) => !isHttp || !['status', 'response'].includes(it));
+    dropUnprotected(
+      rebuilt as Error & Fields,
+      own.filter((it) => protects?.includes(it) ?? true),
+    );
+  }
+  throw rebuilt;
 }

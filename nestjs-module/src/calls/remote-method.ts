@@ -126,12 +126,15 @@ export class RemoteMethod {
       const own = identity && this.identityOn(instance, registry);
       if ((mustVerify || own?.isAmbiguous) && own?.digest !== request.digest)
         throw this.otherBuild(name);
-      const result = await this.run(instance, unwrapArguments(request), context, request.inner);
       const common = new Map([...this.classes].filter(([it]) => request.classes?.includes(it)));
+      const args = unwrapArguments(request);
+      const result = await this.run(instance, args, context, common, request.inner);
       return wrapResult(result, common, this.warnings);
     };
     try {
-      target.handle(name, (payload: unknown, context) => this.run(instance, payload, context));
+      target.handle(name, (payload: unknown, context) =>
+        this.run(instance, payload, context, this.classes),
+      );
       target.handle(name + ENVELOPE_SUFFIX, handler(false));
       if (identity) target.handle(name + VERIFIED_SUFFIX, handler(true));
     } catch (error) {
@@ -144,7 +147,13 @@ export class RemoteMethod {
     return loaded;
   }
 
-  private async run(instance: object, payload: unknown, context: Context, isInner = false) {
+  private async run(
+    instance: object,
+    payload: unknown,
+    context: Context,
+    classes: Classes,
+    isInner = false,
+  ) {
     const { outer } = this;
     try {
       const args = unpackArguments(payload, context.signal);
@@ -156,7 +165,7 @@ export class RemoteMethod {
       this.warnings.refuseStream(result);
       return result;
     } catch (error) {
-      if (!(await packError(error, this.classes))) this.warnings.ofError(error);
+      if (!(await packError(error, classes))) this.warnings.ofError(error);
       throw error;
     }
   }

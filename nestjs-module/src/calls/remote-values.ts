@@ -6,7 +6,13 @@ import { types } from 'node:util';
 import { InterrexError } from 'interrex';
 import { prototypeChain } from '../common/metadata.js';
 import { shared } from '../common/shared.js';
-import { exposesAll, type Fields, hidesFields, protectedKeys } from './hidden-fields.js';
+import {
+  dropUnprotected,
+  exposesAll,
+  type Fields,
+  hidesFields,
+  protectedKeys,
+} from './hidden-fields.js';
 import { type Classes, type Part, partsOf, unlistedObjects } from './json-parts.js';
 import type { RemoteWarnings } from './remote-warnings.js';
 import { hides, needsClass, NO_RULES, type Rules } from './rule-notes.js';
@@ -99,12 +105,6 @@ export function unwrapResult(envelope: Envelope, classes: Classes, where: string
   for (const [{ name }, object] of declared) Object.setPrototypeOf(object, classes.get(name)!);
   for (const [{ protects }, object] of declared) dropUnprotected(object, protects);
   return value;
-}
-
-/** During a deploy, the sender's class can have a hidden field of which this release of the class knows nothing. */
-function dropUnprotected(instance: Fields, keys: string[]): void {
-  const own = keys.length > 0 ? protectedKeys(instance) : [];
-  for (const key of keys) if (!own.includes(key)) Reflect.deleteProperty(instance, key);
 }
 
 const LIST_CLASS = 'List its class in the option classes on every instance, or return plain data';

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { ClassSerializerInterceptor, ConflictException } from '@nestjs/common';
+import { RpcException } from '@nestjs/microservices';
 import { LeaderElectionTestingModule, RunOnLeader } from '@interrex/nestjs';
 import {
   Exclude,
@@ -329,8 +330,8 @@ describe('a remote error whose class hides fields', () => {
     @Exclude() pin = 1234;
   }
 
-  async function thrownWith(classes: Classes, error: Error) {
-    const { leader, standby } = await startSites(classes);
+  async function thrownWith(classes: Classes, error: Error, onStandby = classes) {
+    const { leader, standby } = await startSites(classes, onStandby);
     leader.shop.make = () => Promise.reject(error);
     return standby.shop.get().then(
       () => assert.fail('the call succeeded'),
@@ -350,7 +351,40 @@ describe('a remote error whose class hides fields', () => {
   });
 
   it('loses them also if it is too large to arrive whole', async () => {
-    const error = await thrownWith({}, new Declined({ text: 'x'.repeat(100_000) }));
-    assert.deepEqual([error.getStatus(), error.pin], [409, undefined]);
+    for (const classes of [{}, { Declined }] as Classes[]) {
+      const error = await thrownWith(classes, new Declined({ text: 'x'.repeat(100_000) }));
+      assert.deepEqual([error.getStatus(), error.pin], [409, undefined]);
+    }
+  });
+
+  it('is treated alike if it is frozen', async () => {
+    const frozen = Object.freeze(new Declined('declined'));
+    const undeclared = await thrownWith({}, frozen);
+    assert.deepEqual([undeclared.card, undeclared.getStatus()], [undefined, 409]);
+    assert.ok((await thrownWith({ Declined }, frozen)) instanceof Declined);
+  });
+
+  it('counts as undeclared while only the leader lists its class', async () => {
+    const error = await thrownWith({ Declined }, new Declined('declined'), {});
+    assert.deepEqual([error.getStatus(), error.card, error.reason], [409, undefined, undefined]);
+  });
+
+  it("loses a field that only the leader's release hides", async () => {
+    class Earlier extends ConflictException {
+      @Exclude() pin = 0;
+    }
+    const error = await thrownWith({ Declined }, new Declined('declined'), { Declined: Earlier });
+    assert.deepEqual([error.card, error.pin, error.reason], [undefined, 1234, 'expired']);
+  });
+
+  it('loses the hidden fields of the instances in its body', async () => {
+    class Card {
+      brand = 'visa';
+      @Exclude() number = 'secret';
+    }
+    const [body, shown] = [{ cards: [new Card()] }, { cards: [{ brand: 'visa' }] }];
+    assert.deepEqual((await thrownWith({}, new ConflictException(body))).getResponse(), shown);
+    const rpc: unknown = await thrownWith({}, new RpcException(new Card()));
+    assert.deepEqual((rpc as RpcException).getError(), { brand: 'visa' });
   });
 });

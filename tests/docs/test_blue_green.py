@@ -28,7 +28,7 @@ EDITS = {
         'links="off", successor=',
         "0 3 * * *": "* * * * * *",
         'print("billed", run.tick)': 'print("billed", run.tick, os.environ["COLOUR"])',
-        "import os": "import os, signal",
+        "import logging": "import logging, os, signal",
         "    election.every(": """    asyncio.get_running_loop().add_signal_handler(
         signal.SIGUSR2, lambda: asyncio.ensure_future(election.set_eligible(False))
     )

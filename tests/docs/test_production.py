@@ -76,6 +76,7 @@ BACKLOGS = {
     },
     "FastAPI": {
         "sleep(0.1)": 'sleep(600 if "HANGS" in os.environ else 0)',
+        "import logging": "import logging, os",
         "retry=True": "retry=True, grace=2",
         "successor=": 'links="off", successor=',
         "0 3 * * *": "* * * * * *",
@@ -91,7 +92,7 @@ BLOCKS_WHEN_ELECTED = {
 election.every("""
     },
     "FastAPI": {
-        "import os": "import os, time",
+        "import logging": "import logging, time",
         "election.every(": """async def block():
         while not election.is_leader():
             await asyncio.sleep(0)

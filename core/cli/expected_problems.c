@@ -55,7 +55,8 @@ static void add_unrecorded(cli_checked *all, size_t count, const cli_expected *i
     irx__problems_add(
         &all->problems, IRX__MISSING_WORK, it->name, it->since_ms, IRX__REMEDY(place, "members"),
         "No job or feed \"%s\" is recorded in %s. Known names%s: %s%s. Correct the name, or deploy "
-        "an instance that has it. %s. The command lists the instances.",
+        "an instance that has it. Polls and loops are never recorded. %s. The command lists the "
+        "instances.",
         it->name, count > 1 ? "any of these elections" : "this election",
         has_all_feeds ? "" : ", apart from unlisted feeds",
         *names.text || *more ? names.text : "none", more,

@@ -44,6 +44,9 @@ function guard(options) {
         "the service has one process, and may accept a former leader's request after a restart",
     );
   }
+  if (redis && typeof redis.eval !== 'function') {
+    throw configError('redis must be a client of ioredis or node-redis, not its URL or options');
+  }
   const raise = redis ? (token) => redisFence.run(redis, { resource, token }) : register(resource);
   return async (request) => {
     const text = request.headers[HEADER];

@@ -159,6 +159,13 @@ describe('the fence of a service', () => {
         });
   });
 
+  it('refuses a URL in the place of a client, without showing it', () => {
+    assert.throws(() => http.express({ resource: 'orders', redis: 'redis://:secret@db' }), {
+      code: 'CONFIG',
+      message: 'redis must be a client of ioredis or node-redis, not its URL or options',
+    });
+  });
+
   it('refuses options that it does not know, and a resource without a name', () => {
     for (const make of [http.express, http.fastify]) {
       assert.throws(() => make({ resource: '' }), { code: 'CONFIG', message: /resource is ""/ });

@@ -13,6 +13,8 @@ import pytest
 import redis
 import uvicorn
 from conftest import LIMIT, RedisServer, eventually
+from fastapi import FastAPI
+from uvicorn.lifespan.on import LifespanOn
 
 from interrex import ConfigError, Election, InterrexError, NotLeaderError, Token, fence
 
@@ -184,11 +186,23 @@ def test_a_service_remembers_the_greatest_token(where: str, own_redis: RedisServ
 
 
 @pytest.mark.parametrize(
-    "options", [{}, {"redis": None}, {"memory": "false"}, {"memory": True, "redis": object()}]
+    ("options", "cause"),
+    [
+        ({}, "as redis. Or pass memory=True"),
+        ({"memory": "false"}, "as redis. Or pass memory=True"),
+        ({"memory": True, "redis": redis.asyncio.Redis()}, "needs one place"),
+        ({"redis": redis.Redis()}, "a client of redis.asyncio"),
+        ({"redis": "redis://localhost"}, "a client of redis.asyncio"),
+        ({"memory": True, "resource": ""}, "must name what the requests write to"),
+    ],
 )
-def test_a_service_needs_exactly_one_place_for_the_highest_token(options) -> None:
-    with pytest.raises(ConfigError, match=r"as redis\. Or pass memory=True"):
-        fence.http.Middleware(None, resource="orders", **options)
+def test_a_mistake_in_the_middleware_fails_the_startup(options, cause, capsys) -> None:
+    app = FastAPI()
+    app.add_middleware(fence.http.Middleware, **{"resource": "orders", **options})
+    lifespan = LifespanOn(uvicorn.Config(app, log_level="error", ws="none"))
+    asyncio.run(lifespan.startup())
+    assert lifespan.should_exit
+    assert cause in capsys.readouterr().err
 
 
 def test_clients_of_asyncio_are_awaited(own_redis: RedisServer) -> None:

@@ -28,11 +28,26 @@ def headers(token: Token | None) -> dict[str, str]:
     return {HEADER: _token.print(token)}
 
 
+def _mistake_in(resource: object, redis: object, memory: object) -> str | None:
+    if not isinstance(resource, str) or not resource:
+        return f"resource is {resource!r:.60}: it must name what the requests write to"
+    if (redis is not None) == (memory is True):
+        return (
+            "the fence needs one place for the highest token. Pass a Redis client as redis. Or "
+            "pass memory=True if the service has one process, and may accept a former leader's "
+            "request after a restart"
+        )
+    if redis is not None and not hasattr(redis, "__aenter__"):
+        return "redis must be a client of redis.asyncio, not a blocking one or a URL"
+    return None
+
+
 class Middleware:
     """ASGI middleware that refuses the HTTP requests of a deposed leader.
 
     They are answered with 409, those without a token with 428, those with a malformed token with
     400; the body is ``{"code": …, "message": …}``, with the code ``FENCED`` for the first.
+    A mistake in the parameters fails the server's startup.
 
     Parameters
     ----------
@@ -47,23 +62,20 @@ class Middleware:
     """
 
     def __init__(self, app: App, resource: str, redis: Any = None, *, memory: bool = False) -> None:
-        if not isinstance(resource, str) or not resource:
-            raise ConfigError(
-                f"resource is {resource!r:.60}: it must name what the requests write to", "CONFIG"
-            )
-        if (redis is not None) == (memory is True):
-            raise ConfigError(
-                "the fence needs one place for the highest token. Pass a Redis client as redis. Or "
-                "pass memory=True if the service has one process, and may accept a former leader's "
-                "request after a restart",
-                "CONFIG",
-            )
+        self._mistake = _mistake_in(resource, redis, memory)
         self._app = app
         self._resource = resource
         self._redis = redis
         self._held: Token | None = None
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        if self._mistake:
+            # Starlette creates its middleware within the lifespan. uvicorn would take a mere
+            # exception for a lack of support for that, and serve without running it.
+            if scope["type"] == "lifespan":
+                await receive()
+                await send({"type": "lifespan.startup.failed", "message": self._mistake})
+            raise ConfigError(self._mistake, "CONFIG")
         refused = await self._refused(scope) if scope["type"] == "http" else None
         if refused is None:
             await self._app(scope, receive, send)

@@ -59,6 +59,7 @@ for (const copy of SHARE) {
     };
     const elections = [];
     while (elections.length < 20) elections.push(await run());
+    await queue.getJobs(); // BullMQ 5.34 keeps its last parsing error, whose stack holds the caller
     await until(() => aliveOf(elections) === 0, 'all are collected');
   });
 }

@@ -149,7 +149,7 @@ for (const copy of SHARE) {
       const view = leader.fence(queue);
       await view.add('job', {});
       await redis.set(queue.toKey('delayed'), 'not a sorted set');
-      const adds = [0, 0, 60_000, 0].map((delay) => view.add('job', {}, { delay }));
+      const adds = [{}, {}, { delay: 60_000 }, {}].map((opts) => view.add('job', {}, opts));
       const results = await Promise.allSettled(adds);
       assert.deepEqual(
         results.map(({ reason }) => reason && /WRONGTYPE/.test(reason.message)),

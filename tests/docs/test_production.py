@@ -92,7 +92,7 @@ BLOCKS_WHEN_ELECTED = {
 election.every("""
     },
     "FastAPI": {
-        "import logging": "import logging, time",
+        "import asyncio": "import asyncio, time",
         "election.every(": """async def block():
         while not election.is_leader():
             await asyncio.sleep(0)

@@ -6,7 +6,11 @@ import re
 RUNNERS = {
     "node": (r"^ℹ pass (\d+)", r"^ℹ (?:fail|cancelled) (\d+)", r"^ℹ skipped (\d+)"),
     "mocha": (r"^ +(\d+) passing", r"^ +(\d+) failing", r"^ +(\d+) pending"),
-    "pytest, ours": (r"\b(\d+) passed\b", r"\b(\d+) (?:failed|errors?)\b", r"\b(\d+) skipped\b"),
+    "pytest, ours": (
+        r"\b(\d+) passed\b",
+        r"(?:^|[,=] )(\d+) (?:failed|errors?)\b",
+        r"\b(\d+) skipped\b",
+    ),
     "cmocka": (r"^\[ +OK \]()", r"^\[ +FAILED +\] (\d+) test", r"^\[ +SKIPPED +\] (\d+) test"),
     "tap": (r"^ok\b()", r"^not ok\b()", r"^1\.\.0 # SKIP()"),
 }

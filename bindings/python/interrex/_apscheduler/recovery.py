@@ -96,6 +96,8 @@ class Recovery:
     def _times_of(self, job: Any, owed: Owed) -> list[datetime]:
         """Return the owed run times that APScheduler's own options for a late run allow."""
         now, own = datetime.now(UTC), self._runs.next_time(job)
+        # The ledger keeps milliseconds, so its copy of this very run time would come before it.
+        own -= timedelta(microseconds=own.microsecond % 1000)
         limit = self._runs.misfire_limit(job, now)
         since = max(from_ms(owed.since), limit)
         times = times_between(job.trigger, owed.next, since, min(from_ms(owed.until), own))

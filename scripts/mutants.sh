@@ -126,6 +126,7 @@ HOST_STALLED            host                lease  safe ask               5000  
 STALLED_RESTS           bounds,host         lease  safe ask               5000  0
 LEADER_BY_NEWS          late                lease  safe network           5000  0
 FORMAT_READ_ONLY        -
+FORMAT_REPAIR           -
 MISMATCH                -
 MISMATCH_RELEASE        -
 MISMATCH_ALIVE          -

@@ -124,6 +124,7 @@
     X(STALLED_RESTS, "a stalled member does not claim until a pulse")                              \
     X(LEADER_BY_NEWS, "nobody is known to lead once the record was without news for a hold")       \
     X(FORMAT_READ_ONLY, "a record of a newer format is never claimed")                             \
+    X(FORMAT_REPAIR, "a leader reads a register that it cannot claim at each heartbeat")           \
     X(MISMATCH, "a living leader with other settings stops the newcomer")                          \
     X(MISMATCH_RELEASE, "so does one of 0.6 or older")                                             \
     X(MISMATCH_ALIVE, "only a renewal shows that it lives")                                        \

@@ -62,7 +62,7 @@ int64_t irx__next_poll(irx_engine *e, bool knows_expiry)
 {
     const bool is_unnotified =
         (e->is_lock && irx__rows_outlast(e) && irx_id_none(e->process) && IRX__RULE(LOCK_POLLS)) ||
-        (e->overtakes && !irx__claimable_format(e));
+        (e->overtakes && !irx__claimable_format(e) && IRX__RULE(FORMAT_REPAIR));
     const int64_t usual_ns = knows_expiry ? e->options.timeout_ns : poll_interval(e);
     const int64_t interval_ns = is_unnotified ? e->options.heartbeat_ns : usual_ns;
     int64_t spread = interval_ns / 5;

@@ -1,4 +1,4 @@
-"""Shell scripts that make a private network: hosts at a switch, each a network namespace."""
+"""Linux namespaces: for a process 1, and for a private network of hosts at a switch."""
 
 import subprocess
 
@@ -31,3 +31,9 @@ def permitted_way():
             return way
         refusals.append(tried.stderr.strip())
     pytest.skip(f"this machine permits no network namespaces: {'; '.join(refusals)}")
+
+
+def as_process_1():
+    """The words before a command. A chroot refuses a user namespace, but root needs none."""
+    is_permitted = subprocess.run(["unshare", "-Ur", "true"], capture_output=True).returncode == 0
+    return ["unshare", *(["-Ur"] if is_permitted else []), "--pid", "--kill-child"]

@@ -2,14 +2,12 @@
 // SIGTERM to a program without a listener drains and hands over; one with a listener is left alone.
 
 const assert = require('node:assert/strict');
-const { execFileSync } = require('node:child_process');
-const fs = require('node:fs');
-const { createRequire } = require('node:module');
 const { describe, it } = require('node:test');
 const { Election } = require('interrex');
 const { run } = require('../support/child.js');
 const { freshName, started, until } = require('../support/elections.js');
 const { onMedium } = require('../support/media.js');
+const { asProcess1 } = require('../support/namespaces.js');
 const { startRedis } = require('../support/redis.js');
 
 // Within a test's time, neither the lease nor the drain limit can end anything.
@@ -186,8 +184,8 @@ describe('without a listener', () => {
     const source = `const settings = ${JSON.stringify(ALONE)}; ${program(
       `election.lead((it) => (process.kill(1, 'SIGTERM'), work(it)));`,
     )}`;
-    const command = ['-Urpf', '--kill-child', process.execPath, '-e', source];
-    const parent = `require('node:child_process').spawn('unshare', settings, { stdio: 'inherit' })
+    const command = [...asProcess1(), process.execPath, '-e', source];
+    const parent = `require('node:child_process').spawn(settings.shift(), settings, { stdio: 'inherit' })
       .on('exit', (code) => process.exit(code));`;
     await assertEnd(run(t, parent, command), ['ready', 'finished'], [143, null]);
   });
@@ -265,8 +263,7 @@ describe("the application's listener", () => {
   });
 
   it('from signal-exit ends the process', async (t) => {
-    const npm = fs.realpathSync(execFileSync('which', ['npm'], { encoding: 'utf8' }).trim());
-    const file = JSON.stringify(createRequire(npm).resolve('signal-exit')); // npm has a copy
+    const file = JSON.stringify(require.resolve('signal-exit'));
     const source = program(`
       require(${file}).onExit(() => void say('cleanup'));
       election.lead(stuck);`);

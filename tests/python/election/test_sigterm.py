@@ -6,6 +6,7 @@ import textwrap
 
 import pytest
 from conftest import eventually
+from namespaces import as_process_1
 
 from interrex import ConfigError, Election
 
@@ -270,7 +271,7 @@ def test_a_program_that_ends_meanwhile_does_not_report_success(ready):
 
 def test_process_1_drains_and_exits_with_143(ready):
     code = "election.run(lambda it: os.kill(1, signal.SIGTERM) or work(it))"
-    program = ready(within(THREADS, code), within=["unshare", "-Urpf", "--kill-child"])
+    program = ready(within(THREADS, code), within=as_process_1())
     assert program.finish(143) == "finished"
 
 

@@ -9,15 +9,18 @@ const path = require('node:path');
 const { describe, it } = require('node:test');
 const { feedQueue } = require('interrex/bullmq');
 const { freshName, open, until } = require('../support/elections.js');
+const { freePort } = require('../support/redis.js');
 
-/** Three peers on Unix sockets. `member` is one of them, or without `self` a member that does not vote. */
-function network(t) {
+/** Three peers. `member` is one of them, or without `self` a member that does not vote. */
+async function network(t, scheme = 'peers') {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'peers-'));
   process.once('exit', () => fs.rmSync(directory, { recursive: true }));
-  const sockets = ['a', 'b', 'c'].map((name) => path.join(directory, name));
+  const address = async (name) =>
+    scheme === 'peers' ? `127.0.0.1:${await freePort()}` : path.join(directory, name);
+  const sockets = await Promise.all(['a', 'b', 'c'].map(address));
   const name = freshName();
   const member = (query, options) =>
-    open(t, { name, url: `peers+unix://${sockets}?${query}`, links: 'off', ...options });
+    open(t, { name, url: `${scheme}://${sockets}?${query}`, links: 'off', ...options });
   const voters = (more, options) => sockets.map((self) => member(`self=${self}${more}`, options));
   return { directory, sockets, member, voters };
 }
@@ -50,7 +53,7 @@ async function firewall(t, sockets) {
 
 describe('a leader whose connections are reset', () => {
   async function leadsBesideItsSuccessor(t, options) {
-    const { sockets, member, voters } = network(t);
+    const { sockets, member, voters } = await network(t, 'peers+unix');
     const peers = voters('', options);
     await Promise.all(peers.map((peer) => peer.setEligible(false)));
     await start(peers);
@@ -77,7 +80,7 @@ describe('a leader whose connections are reset', () => {
 });
 
 it("a member beside a leader with takeover: 'fast' is told both ways to go on", async (t) => {
-  const { member, voters } = network(t);
+  const { member, voters } = await network(t);
   const peers = voters('', { takeover: 'fast' });
   await start(peers);
   await leaderOf(peers);
@@ -91,14 +94,14 @@ it("a member beside a leader with takeover: 'fast' is told both ways to go on", 
 describe('a voter', () => {
   const refusal = { code: 'CONFIG', message: /add &dir=/ };
 
-  it('without dir refuses a scheduled job and a feed before it starts', (t) => {
-    const [peer] = network(t).voters('');
+  it('without dir refuses a scheduled job and a feed before it starts', async (t) => {
+    const [peer] = (await network(t)).voters('');
     assert.throws(() => peer.every('invoices', 1000, assert.fail, { retry: false }), refusal);
     assert.throws(() => feedQueue({}, peer, { name: 'orders' }, async function* () {}), refusal);
   });
 
   it('without dir leads, but runs no tick and publishes nothing', async (t) => {
-    const peers = network(t).voters('');
+    const peers = (await network(t)).voters('');
     await start(peers);
     const leader = await leaderOf(peers);
     await assert.rejects(leader.runOnce('invoices', 1, assert.fail), refusal);
@@ -108,7 +111,7 @@ describe('a voter', () => {
   });
 
   it('with dir repeats no tick and keeps the value after all have restarted', async (t) => {
-    const { directory, voters } = network(t);
+    const { directory, voters } = await network(t);
     const found = [];
     let runs = 0;
     for (const round of [1, 2]) {

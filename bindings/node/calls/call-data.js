@@ -1,7 +1,6 @@
 'use strict';
 // The payloads, answers and failures of calls as bytes. interrex.h has the format, which all languages share.
 
-const { inspect } = require('node:util');
 const { InterrexError } = require('../common/error.js');
 const { decode, encode } = require('../common/json.js');
 
@@ -41,16 +40,17 @@ function detailsOf(error, types) {
 
 /** Leaves out what does not fit. @param {any} error - anything can be thrown @param {number} limit */
 function encodeFailure(error, limit) {
-  const isError = typeof error?.message === 'string';
-  const name = isError && typeof error.name === 'string' ? error.name.slice(0, 100) : 'Error';
-  const message = isError ? error.message : typeof error === 'string' ? error : inspect(error);
+  const isObject = Object(error) === error;
+  const name = typeof error?.name === 'string' ? error.name.slice(0, 100) : 'Error';
+  const told = isObject ? error.message : String(error);
+  const message = typeof told === 'string' ? told : 'an object without a message was thrown';
   const short = { name, message: message.slice(0, TEXT_MAX) };
   const versions = [
     () => ({ name, message, stack: error.stack, details: detailsOf(error) }),
     () => ({ ...short, details: detailsOf(error) }),
     () => ({ ...short, details: detailsOf(error, ['number', 'boolean']) }),
   ];
-  for (const version of isError ? versions : []) {
+  for (const version of isObject ? versions : []) {
     try {
       return encode('failure', version(), limit);
     } catch {

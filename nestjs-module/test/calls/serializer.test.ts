@@ -1,6 +1,7 @@
 /** What a route with `ClassSerializerInterceptor` returns for a remote result, and which results and arguments are refused. */
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { inspect } from 'node:util';
 import { ClassSerializerInterceptor, ConflictException } from '@nestjs/common';
 import { RpcException } from '@nestjs/microservices';
 import { LeaderElectionTestingModule, RunOnLeader } from '@interrex/nestjs';
@@ -330,7 +331,7 @@ describe('a remote error whose class hides fields', () => {
     @Exclude() pin = 1234;
   }
 
-  async function thrownWith(classes: Classes, error: Error, onStandby = classes) {
+  async function thrownWith(classes: Classes, error: object, onStandby = classes) {
     const { leader, standby } = await startSites(classes, onStandby);
     leader.shop.make = () => Promise.reject(error);
     return standby.shop.get().then(
@@ -362,6 +363,18 @@ describe('a remote error whose class hides fields', () => {
     const undeclared = await thrownWith({}, frozen);
     assert.deepEqual([undeclared.card, undeclared.getStatus()], [undefined, 409]);
     assert.ok((await thrownWith({ Declined }, frozen)) instanceof Declined);
+  });
+
+  it('is treated alike if it is no Error', async () => {
+    class Refusal {
+      reason = 'expired';
+      @Exclude() card = 'secret';
+    }
+    assert.doesNotMatch(inspect(await thrownWith({}, new Refusal())), /secret/);
+    const declared = await thrownWith({ Refusal }, new Refusal());
+    assert.ok(declared instanceof Refusal);
+    assert.equal(declared.reason, 'expired');
+    assert.doesNotMatch(JSON.stringify(instanceToPlain(declared)), /secret/);
   });
 
   it('counts as undeclared while only the leader lists its class', async () => {

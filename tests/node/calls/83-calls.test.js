@@ -142,6 +142,7 @@ onMedia(['memory', 'postgres'], (place, medium) => {
         nothing: (payload) => assert.equal(payload, undefined),
         bigint: () => 1n,
         text: () => Promise.reject('only text'),
+        object: () => Promise.reject({ status: 401, request: { authorization: 's3cret' } }),
         long: () => Promise.reject(new RangeError('\u0001'.repeat(100_000))),
         fail() {
           throw Object.assign(new RangeError('no stock'), {
@@ -165,6 +166,11 @@ onMedia(['memory', 'postgres'], (place, medium) => {
       await refuses(caller.ask('text'), 'HANDLER_FAILED', /"text" failed: only text$/);
       await refuses(caller.ask('toString'), 'NO_HANDLER', /"toString" has no handler.*not started/);
       assert.equal((await failureOf(caller.ask('long'))).cause.name, 'RangeError');
+      const { cause } = await failureOf(caller.ask('object'));
+      assert.deepEqual(
+        [cause.message, { ...cause }],
+        ['an object without a message was thrown', { status: 401 }],
+      );
       const error = await failureOf(caller.ask('fail'));
       assert.ok(error instanceof InterrexError);
       assert.deepEqual(

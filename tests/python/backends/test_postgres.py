@@ -20,13 +20,13 @@ import interrex
 from interrex import ConfigError, Election, LeadershipLost, MediumError, aio
 
 # So long that only a release, or the end of a presence, can explain a succession.
-PATIENT = {"heartbeat": 10, "timeout": 300}
+PATIENT = {"profile": "fast", "links": "off", "heartbeat": 10, "timeout": 300}
 
-MEMBER = """
+MEMBER = f"""
     import sys, time
     from interrex import Election
     url, name = sys.argv[1:]
-    with Election(name, url=url, heartbeat=10, timeout=300, label="child") as election:
+    with Election(name, url=url, label="child", **{PATIENT}) as election:
         with election.lead() as leadership:
             print(leadership.term)
             time.sleep(3600)

@@ -138,8 +138,9 @@ function install() {
     if (program === 'flock') return Buffer.alloc(0); // installs the queue libraries, as `run` has
     const run = forLinux(program, rest[0]);
     if (!run) return execFileSync(program, ...rest);
-    const { cwd, input } = rest.find((it) => !Array.isArray(it)) ?? {};
-    return Buffer.from(checked(run, askSync({ run, cwd, input: input?.toString() })).stdout);
+    const { cwd, input, encoding } = rest.find((it) => !Array.isArray(it)) ?? {};
+    const { stdout } = checked(run, askSync({ run, cwd, input: input?.toString() }));
+    return encoding ? stdout : Buffer.from(stdout);
   };
   childProcess.execFile = (...args) => execFile(...args);
   childProcess.execFile[promisify.custom] = async (program, ...rest) => {

@@ -3,6 +3,7 @@
 Where there is no launcher, a test that needs one of them is skipped.
 """
 
+import asyncio
 import json
 import os
 import signal
@@ -15,6 +16,8 @@ import pytest
 from launcher_client import SETTING, ask, send
 
 PAUSE = "os.kill(os.getpid(), signal.SIGSTOP)"
+# psycopg's async connections refuse the default event loop of Windows.
+WITH_PSYCOPG = ("failing_adds", "feed_postgres", "postgres_outbox", "queue_postgres", "queue_views")
 _popen, _run = subprocess.Popen, subprocess.run
 
 
@@ -118,11 +121,13 @@ def run(args, *rest, **options):
     return done
 
 
-def pytest_configure() -> None:
+def pytest_configure(config: pytest.Config) -> None:
     import private_servers
 
     subprocess.Popen, subprocess.run = Popen, run
     if sys.platform == "win32":
         subprocess.Popen, signal.SIGKILL = WindowsPopen, 9
         signal.SIGSTOP, signal.SIGCONT = 19, 18
+        if config.args[0].endswith(tuple(f"test_{name}.py" for name in WITH_PSYCOPG)):
+            asyncio.set_event_loop_policy(asyncio.WindowsSelectorEventLoopPolicy())
     private_servers.signal = types.SimpleNamespace(SIGSTOP="SIGSTOP", SIGCONT="SIGCONT")

@@ -16,8 +16,12 @@ onMedium('local', (place) => {
     await second.line(''); // it knows who leads
     assert.ok(!second.lines.some((line) => line.startsWith('leading')));
     first.kill('SIGTERM');
-    assert.equal((await first.ended()).signal, 'SIGTERM');
-    assert.ok(first.lines.includes('no longer the leader: stopped'));
+    const { signal } = await first.ended();
+    // Windows has no SIGTERM to drain on, so the process just ends.
+    if (process.platform !== 'win32') {
+      assert.equal(signal, 'SIGTERM');
+      assert.ok(first.lines.includes('no longer the leader: stopped'));
+    }
     await second.line('leading, term');
   });
 

@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 
-import pytest
 from conftest import eventually
 
 from interrex import Election, InterrexError, aio
@@ -55,7 +54,8 @@ def test_each_use_gets_a_blocking_member_the_leadership(name):
 
 
 async def test_each_use_gets_an_asyncio_member_the_leadership(name):
-    fastapi = pytest.importorskip("interrex.fastapi")  # Wine cannot import it
+    from interrex import fastapi
+
     uses = {
         **USES,
         "every": lambda it: it.every("report", 366 * 86400, nothing_async, retry=False),

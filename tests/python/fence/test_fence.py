@@ -13,7 +13,6 @@ import pytest
 import redis
 import uvicorn
 from conftest import LIMIT, RedisServer, eventually
-from fastapi import FastAPI
 from uvicorn.lifespan.on import LifespanOn
 
 from interrex import ConfigError, Election, InterrexError, NotLeaderError, Token, fence
@@ -197,6 +196,8 @@ def test_a_service_remembers_the_greatest_token(where: str, own_redis: RedisServ
     ],
 )
 def test_a_mistake_in_the_middleware_fails_the_startup(options, cause, capsys) -> None:
+    from fastapi import FastAPI  # the other tests also run where it does not load
+
     app = FastAPI()
     app.add_middleware(fence.http.Middleware, **{"resource": "orders", **options})
     lifespan = LifespanOn(uvicorn.Config(app, log_level="error", ws="none"))

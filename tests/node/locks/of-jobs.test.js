@@ -123,17 +123,18 @@ it('concurrent parts of a run take turns, before a caller from outside', async (
 it('an abandoned run loses the lock, so that the next run gets it', async (t) => {
   const election = await started(t, inMemory({ drainLimit: 50 }));
   election.on('warning', () => {});
-  const lost = gate();
+  let isLost = false;
   const hang = () =>
     election.withLock('report', async ({ signal }) => {
       await once(signal, 'abort');
-      lost.open();
+      isLost = true;
       await new Promise(() => {});
     });
-  await assert.rejects(election.runOnce('report', 0, hang, { ...ALONE, timeLimit: 50 }), {
+  // Long enough to take the lock on a busy machine. After it, the run would be an ordinary caller.
+  await assert.rejects(election.runOnce('report', 0, hang, { ...ALONE, timeLimit: 2000 }), {
     code: 'CANCELLED',
   });
-  await lost.opened;
+  await until(() => isLost, 'its lock is lost');
   await takesItsOwn(election);
 });
 

@@ -41,6 +41,11 @@ async function replaceProcess(t, place, signal, reasons) {
   const first = run(t, LEADER, { ...place, label: 'web-1' });
   const id = await first.line('leads');
   const second = await started(t, { ...place, label: 'web-2' });
+  // On Windows, only a member that already follows the leader sees its process end.
+  if (process.platform === 'win32') {
+    const { operations } = second.metrics();
+    await until(() => second.metrics().operations > operations + 2, 'it has read again');
+  }
   const elected = atElection(second);
   const before = Date.now();
   first.kill(signal);

@@ -92,7 +92,7 @@ static void hand_over(void *owner, const char *job, int64_t tick)
 void replace_member(void)
 {
     const irx__tick_port port = {NULL, look,   write_page,   release,   settle, report,
-                                 lock, unlock, next_waiting, hand_over, NULL};
+                                 lock, unlock, next_waiting, hand_over, NULL,   NULL};
     irx__ticks_free(f.ticks, NULL);
     f.ticks = irx__ticks_new(&port, IRX_VALUE_MAX);
     f.lock_cookie = NULL;

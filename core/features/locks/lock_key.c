@@ -26,7 +26,7 @@ static void end_request(irx__lock *lock, const irx_error *error)
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
-static void tell_loss(irx__lock *lock, irx_reason reason)
+void irx__lock_tell_loss(irx__lock *lock, irx_reason reason)
 {
     irx_error error;
     irx__error_set(&error, IRX_ENOTLEADER, "the lock was lost: %s", irx_reason_text(reason));
@@ -41,7 +41,7 @@ static void end_guest(const irx__lock *host, irx_reason reason)
     irx__lock *guest = irx__lock_guest(host);
     if (guest) {
         guest->is_lost = true;
-        tell_loss(guest, reason);
+        irx__lock_tell_loss(guest, reason);
     }
 }
 
@@ -51,7 +51,7 @@ static void note_loss(irx__lock_key *key, uint64_t term, irx_reason reason)
     if (first && first->term == term) {
         first->is_lost = first->ticket > 0; /* a job's run goes on, and wants it back */
         first->until_ns = 0;
-        tell_loss(first, reason);
+        irx__lock_tell_loss(first, reason);
         end_guest(first, reason);
     }
 }
@@ -95,7 +95,7 @@ static void take_events(irx__lock_key *key)
         } else if (event->kind == IRX_LOGIN || is_unnoticed_outage(key, event)) {
             irx__drive_tell(key->locks->owner, event);
         } else if (event->kind == IRX_MESSAGE && irx__lock_revoke(key, event)) {
-            tell_loss(key->requests.first, IRX_REASON_RESIGNED);
+            irx__lock_tell_loss(key->requests.first, IRX_REASON_RESIGNED);
             end_guest(key->requests.first, IRX_REASON_RESIGNED);
         } else if (event->kind == IRX_ELECTED) {
             key->refusal.code = 0;
@@ -417,11 +417,7 @@ static bool keeps_for_return(irx__lock_key *key, int64_t now_ns)
 
 void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
 {
-    irx__lock *abandoned = irx__lock_ask_ledger(key);
-    if (abandoned) { /* or a run that hangs would stop its job for good */
-        tell_loss(abandoned, IRX_REASON_RESIGNED);
-        abandoned->is_unlocked = true;
-    }
+    irx__lock_ask_ledger(key);
     const int64_t now_ns = irx__clock_boot_ns();
     if (is_closing) {
         hasten_leave(key->election);

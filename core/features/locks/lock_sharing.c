@@ -84,7 +84,7 @@ void irx__lock_note_hindrance(const irx__lock *lock, bool is_refused)
 
 /* The ledger calls the locks under its own mutex, so ours is released for each question. Other threads
  * only append requests and end them by a flag. */
-irx__lock *irx__lock_ask_ledger(irx__lock_key *key)
+void irx__lock_ask_ledger(irx__lock_key *key)
 {
     irx__locks *locks = key->locks;
     if (key->may_be_of_job) {
@@ -96,10 +96,9 @@ irx__lock *irx__lock_ask_ledger(irx__lock_key *key)
             warn_of_job(key);
         }
     }
-    irx__lock *abandoned = NULL;
     uint64_t live_run = 0;
     for (irx__lock *lock = key->requests.first; lock; lock = lock->next) {
-        if (lock->run == 0 || lock->run == live_run || lock->is_unlocked) {
+        if (lock->run == 0 || lock->run == live_run || lock->term > 0 || lock->is_unlocked) {
             continue;
         }
         pthread_mutex_unlock(&locks->mutex);
@@ -107,11 +106,8 @@ irx__lock *irx__lock_ask_ledger(irx__lock_key *key)
         pthread_mutex_lock(&locks->mutex);
         if (state != IRX_ABORT_ABANDONED) {
             live_run = lock->run;
-        } else if (lock->term > 0) {
-            abandoned = lock;
         } else {
             lock->run = 0; /* the job's lock may be a later run's by now */
         }
     }
-    return abandoned;
 }

@@ -250,6 +250,28 @@ void irx__locks_release_for_job(irx_election *e, void *lock)
     irx__loop_poke(e->loop, e);
 }
 
+void irx__locks_abandon_run(irx_election *e, const char *job, uint64_t run)
+{
+    irx__locks *locks = irx__feature_state(e, IRX__FEATURE_LOCKS);
+    if (!locks) {
+        return;
+    }
+    char name[IRX_NAME_MAX + 1];
+    irx__lock_name(e->settings.name, job, name);
+    pthread_mutex_lock(&locks->mutex);
+    const irx__lock_key *key = *key_link(locks, name);
+    for (irx__lock *lock = key ? key->requests.first : NULL; lock; lock = lock->next) {
+        if (lock->run == run && lock->term == 0) {
+            lock->run = 0; /* the job's lock may be a later run's by its turn */
+        } else if (lock->run == run && !lock->is_unlocked) {
+            irx__lock_tell_loss(lock, IRX_REASON_RESIGNED);
+            unlock(lock);
+        }
+    }
+    pthread_mutex_unlock(&locks->mutex);
+    irx__loop_poke(e->loop, e);
+}
+
 void *irx__locks_next_changed(irx_election *e)
 {
     irx__locks *locks = irx__feature_state(e, IRX__FEATURE_LOCKS);

@@ -108,6 +108,7 @@ void irx__lock_key_retire(irx__lock_key *key);
 
 /* lock_key.c, on the loop thread: does what is due for one key, which it may retire. */
 void irx__lock_key_advance(irx__lock_key *key, bool is_closing);
+void irx__lock_tell_loss(irx__lock *lock, irx_reason reason);
 void irx__lock_explain_timeout(const irx__lock_key *key, irx_error *error);
 /* Is this an error that waiting does not cure? */
 bool irx__lock_is_refusal(int code);
@@ -145,8 +146,8 @@ bool irx__lock_share(irx__lock *lock);
 bool irx__lock_pass_on(const irx__lock *host);
 /* A request is refused, or has to wait. Warns once if a job is the reason. */
 void irx__lock_note_hindrance(const irx__lock *lock, bool is_refused);
-/* Releases the mutex meanwhile. Returns the granted request of an abandoned run, or null. */
-irx__lock *irx__lock_ask_ledger(irx__lock_key *key);
+/* A request that a run makes after it was abandoned becomes an ordinary one. Releases the mutex meanwhile. */
+void irx__lock_ask_ledger(irx__lock_key *key);
 
 /* lock_revocation.c, on the loop thread. */
 

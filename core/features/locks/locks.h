@@ -38,6 +38,8 @@ bool irx__locks_doubt_for_job(irx_election *election, void *handle);
 /* Reads the job's lock once. A later request that finds it unchanged counts its wait from that reading. */
 void irx__locks_read_for_job(irx_election *election, const char *job);
 void irx__locks_release_for_job(irx_election *election, void *lock);
+/* Takes the lock of its job's name from a run, which would otherwise stop that job for as long as it hangs. */
+void irx__locks_abandon_run(irx_election *election, const char *job, uint64_t run);
 /* Tells the locks, if they are in use, how to ask whether a run holds the lock of a job's name. */
 typedef bool irx__job_question(irx_election *election, const char *job);
 void irx__locks_know_jobs(irx_election *election, irx__job_question *job_runs);

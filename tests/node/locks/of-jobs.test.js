@@ -9,6 +9,7 @@ const { Partitions } = require('interrex');
 const { TestElection } = require('interrex/testing');
 const { freshName, started, until } = require('../support/elections.js');
 const { onMedia } = require('../support/media.js');
+const { startProxy } = require('../support/proxy.js');
 
 /** @import { Election } from 'interrex' */
 
@@ -120,24 +121,6 @@ it('concurrent parts of a run take turns, before a caller from outside', async (
   assert.equal(said.length, 1);
 });
 
-it('an abandoned run loses the lock, so that the next run gets it', async (t) => {
-  const election = await started(t, inMemory({ drainLimit: 50 }));
-  election.on('warning', () => {});
-  let isLost = false;
-  const hang = () =>
-    election.withLock('report', async ({ signal }) => {
-      await once(signal, 'abort');
-      isLost = true;
-      await new Promise(() => {});
-    });
-  // Long enough to take the lock on a busy machine. After it, the run would be an ordinary caller.
-  await assert.rejects(election.runOnce('report', 0, hang, { ...ALONE, timeLimit: 2000 }), {
-    code: 'CANCELLED',
-  });
-  await until(() => isLost, 'its lock is lost');
-  await takesItsOwn(election);
-});
-
 it("a test election's run takes its name's lock", async (t) => {
   const election = new TestElection();
   t.after(() => election.stop());
@@ -153,7 +136,36 @@ it("a partition's run takes its name's lock", async (t) => {
   await takesItsOwn(group.election(0));
 });
 
+/** @param {Election} election */
+async function losesItWhenAbandoned(election) {
+  election.on('warning', () => {});
+  let isLost = false;
+  const hang = () =>
+    election.withLock('report', async ({ signal }) => {
+      await once(signal, 'abort');
+      isLost = true;
+      await new Promise(() => {});
+    });
+  // Long enough to take the lock on a busy machine. After it, the run would be an ordinary caller.
+  const options = { ...ALONE, retry: true, timeLimit: 2000 };
+  await assert.rejects(election.runOnce('report', 0, hang, options), { code: 'CANCELLED' });
+  await until(() => isLost, 'its lock is lost');
+  await takesItsOwn(election);
+}
+
+it('an abandoned run loses the lock, so that the next run gets it', async (t) => {
+  await losesItWhenAbandoned(await started(t, inMemory({ drainLimit: 50 })));
+});
+
 onMedia(['redis'], (place) => {
+  it('an abandoned run loses the lock also if it ends before the store has recorded that', async (t) => {
+    const { port } = await startProxy(t, Number(new URL(place.url).port), 25);
+    const url = `redis://127.0.0.1:${port}`;
+    await losesItWhenAbandoned(
+      await started(t, { name: freshName(), url, ...PATIENT, drainLimit: 50 }),
+    );
+  });
+
   it("jobs and the application do not use up each other's locks", async (t) => {
     const election = await started(t, {
       name: freshName(),

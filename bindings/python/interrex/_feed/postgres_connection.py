@@ -15,8 +15,9 @@ from interrex._feed.reach import ANSWER_S, silence
 from interrex._interrex import now
 
 
-def _sever(connection: Any) -> None:
+def _sever(connection: Any, stack: contextlib.AsyncExitStack) -> None:
     """Psycopg answers a cancellation by waiting for the server. BullMQ connects again."""
+    stack.callback(connection.pgconn.finish)  # on Windows, libpq takes it for intact
     with (
         contextlib.suppress(Exception),
         socket.socket(fileno=socket.dup(connection.fileno())) as it,
@@ -53,7 +54,7 @@ class PostgresConnection:
                     await self._shared.wait_until_ready()
                     await stack.enter_async_context(self._shared._conn_lock)
                     connection = await self._shared._get_conn()
-                stack.callback(loop.call_later(deadline - now(), _sever, connection).cancel)
+                stack.callback(loop.call_later(deadline - now(), _sever, connection, stack).cancel)
                 text = re.sub(r"\$\d+::", "%s::", sql) if params else sql
                 # A prepared statement would not survive an older pooler.
                 cursor = await connection.execute(text, params or None, prepare=False)

@@ -118,7 +118,8 @@ it('a subscription with callbacks continues after its end and its failure, and i
   let count = 3000;
   const { api, election, hasJobs, queue } = await setUp(t, (query, response) => {
     open.add(response.once('close', () => open.delete(response)));
-    for (const id of upTo(count, Number(query.get('after')) + 1)) response.write(`{"id":${id}}\n`);
+    const lines = upTo(count, Number(query.get('after')) + 1).map((id) => `{"id":${id}}\n`);
+    response.write(lines.join('')); // Wine fails a write of thousands of pieces
   });
   let pauses = 0;
   function subscribe(after = 0) {

@@ -173,7 +173,7 @@ it('a restored dump refuses the former leader', async (t) => {
   const former = frozenAt(leader);
   await assertFences(leader, queueAt(t, database.urlOf()));
   database.say(sql.postgres); // a second fence, which has no token yet
-  copy.say(execFileSync(path.join(server.psql, '../pg_dump'), [database.urlOf()]));
+  copy.say(execFileSync(path.posix.join(server.psql, '../pg_dump'), [database.urlOf()]));
   await assert.rejects(former.fence(queueAt(t, copy.urlOf())).add('job', {}), FENCED);
 });
 

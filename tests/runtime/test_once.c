@@ -4,6 +4,7 @@
 
 #include <math.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -67,6 +68,34 @@ static void a_close_records_what_has_ended_and_what_has_not(void **state)
         e, "{\"job\":\"ended\",\"tick\":1,\"outcome\":\"done\",\"attempt\":1,\"runner\":\"one\"");
     expect_jobs(e, "{\"job\":\"open\",\"tick\":1,\"outcome\":\"interrupted\"");
     ask(e, (irx_once){.job = "waits", .tick = 1}); /* and is freed with the handle */
+    irx_election_close(e);
+}
+
+static void a_run_that_ends_as_it_is_abandoned_loses_its_lock(void **state)
+{
+    (void)state;
+    irx_election *e = open_election(url, "billing", "drain_limit_ms", "50", NULL);
+    assert_int_equal(irx_election_start(e), 0);
+    const irx_once_request request = {.size = sizeof request,
+                                      .overlap = IRX_OVERLAP_WAIT,
+                                      .once = {.job = "report", .tick = 1, .retry = true},
+                                      .time_limit_ms = 2000};
+    uint64_t run;
+    assert_int_equal(irx_election_once_request(e, &request, &run, NULL), 0);
+    assert_int_equal(answer(e, run), 1);
+    const irx_lock_request own = {.size = sizeof own, .key = "report", .run = (int64_t)run};
+    irx_lock lock;
+    assert_int_equal(irx_election_lock_request(e, &own, &lock, NULL), 0);
+    assert_int_equal(await_settled(e, lock.taken, NULL), 0);
+    assert_true(irx_election_lock_remaining_ms(e, lock) > 0);
+    const int64_t until_ms = now_ms() + PATIENCE_MS;
+    while (irx_election_once_aborted(e, run, NULL) != IRX_ABORT_ABANDONED) {
+        assert_true(now_ms() < until_ms);
+        sched_yield();
+    }
+    (void)irx_election_once_end(e, run, IRX_JOB_FAILED);
+    assert_int_equal(await_settled(e, lock.ended, NULL), IRX_ENOTLEADER);
+    assert_int_equal(irx_election_lock_remaining_ms(e, lock), 0);
     irx_election_close(e);
 }
 
@@ -217,6 +246,7 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         TEST(a_close_records_what_has_ended_and_what_has_not),
+        TEST(a_run_that_ends_as_it_is_abandoned_loses_its_lock),
         TEST(bad_requests_are_refused),
         TEST(metrics_tell_of_each_job_once),
         TEST(threads_that_ask_for_the_same_ticks_get_each_once),

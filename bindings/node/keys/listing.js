@@ -81,6 +81,8 @@ class Listing {
   #failures = 0;
   /** From a timeout until a listing returns in time. */
   #isHanging = false;
+  /** Stops waiting for the application's listing. */
+  #abandon = () => {};
 
   /** @param {Owner} owner @param {List} list @param {Slices} slices */
   constructor(owner, list, slices) {
@@ -111,6 +113,7 @@ class Listing {
 
   stop() {
     this.#isStopped = true;
+    this.#abandon();
     clearTimeout(this.#timer);
     this.#clearFailures();
   }
@@ -156,6 +159,7 @@ class Listing {
   /** The limit grows, so that a listing that is merely slow succeeds, and overdue ones do not pile up. */
   #ask() {
     return new Promise((resolve, reject) => {
+      this.#abandon = reject;
       const limit = this.#limit;
       const timer = setTimeout(() => {
         this.#isHanging = true;

@@ -123,3 +123,19 @@ def test_after_a_restart_until_it_runs_again(site):
     site.run_keys(group)
     await_share(group, 1)
     site.settle()
+
+
+async def test_a_stop_ends_a_refresh_that_waits_for_its_listing(name):
+    async with aio.Partitions(name, url="memory:", partitions=1) as group:
+        is_listing = asyncio.Event()
+
+        async def keys():
+            is_listing.set()
+            await asyncio.Event().wait()
+
+        running = asyncio.create_task(group.run_keys(print, keys=keys))
+        await is_listing.wait()
+        refreshing = asyncio.create_task(group.refresh_keys())
+        await asyncio.sleep(0.2)  # it has sent its message by then
+        assert not refreshing.done()
+    await asyncio.wait_for(asyncio.gather(running, refreshing), LIMIT)

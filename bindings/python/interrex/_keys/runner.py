@@ -83,7 +83,11 @@ class Keys:
     def refresh(self) -> Callable[[], bool]:
         """Have every runner list again, and return a test for the end of those listings."""
         asked = [(runner, runner.listing.refresh()) for runner in self.open_runners()]
-        return lambda: all(it.is_closed or it.listing.ended >= number for it, number in asked)
+        # A runner closes only after its group has stopped, when nothing wakes a waiter any more.
+        return lambda: all(
+            it.is_closed or it.has_outlived_group() or it.listing.ended >= number
+            for it, number in asked
+        )
 
     def count(self, was: Count | None, now: Count | None) -> None:
         self._counts[was] -= 1

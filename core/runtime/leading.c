@@ -8,14 +8,15 @@
 
 enum { PULSE_EVERY_NS = 1000000 };
 
-/* A cache line is written at most once a millisecond, however often the application asks. */
+/* A cache line is written at most once a millisecond, however often the application asks. The first pulse
+ * of each is kept, or one that follows a run's start would seem to precede it. */
 void irx__pulse(irx_election *e, int64_t now_ns)
 {
     if (e->options.stall_limit_ns == 0) {
         return;
     }
     int64_t last_ns = atomic_load_explicit(&e->pulse_ns, memory_order_relaxed);
-    if (now_ns - last_ns >= PULSE_EVERY_NS) {
+    if (now_ns / PULSE_EVERY_NS > last_ns / PULSE_EVERY_NS) {
         atomic_store(&e->pulse_ns, now_ns);
     }
     if (atomic_load(&e->snapshot.stalled) && !atomic_exchange(&e->wake_asked, true)) {

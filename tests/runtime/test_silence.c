@@ -123,6 +123,19 @@ static void without_a_limit_no_sign_of_life_is_kept(void **state)
     irx_election_close(e);
 }
 
+/* A backlog of ticks compares the pulse with a run's start in whole milliseconds. */
+static void a_sign_of_life_in_a_new_millisecond_is_kept(void **state)
+{
+    (void)state;
+    irx_election *e = open_election("memory:silence", "x", "stall_limit_ms", "300", NULL);
+    atomic_store(&e->pulse_ns, 10900000);
+    irx__pulse(e, 11100000);
+    assert_int_equal(atomic_load(&e->pulse_ns), 11100000);
+    irx__pulse(e, 11900000);
+    assert_int_equal(atomic_load(&e->pulse_ns), 11100000);
+    irx_election_close(e);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -130,6 +143,7 @@ int main(void)
         cmocka_unit_test(with_pulses_of_its_own_no_other_call_is_a_sign_of_life),
         cmocka_unit_test(a_sign_of_life_is_heard_while_the_host_is_found_silent),
         cmocka_unit_test(without_a_limit_no_sign_of_life_is_kept),
+        cmocka_unit_test(a_sign_of_life_in_a_new_millisecond_is_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -302,6 +302,7 @@
     X(TICK_ABORT_LAST, "such a mark also ends the attempts at its tick")                           \
     X(TICK_ABORT_FAILS, "an aborted run has failed, however it ends")                              \
     X(TICK_ABORT_ABANDON, "it is abandoned after the drain limit")                                 \
+    X(TICK_ABORT_LOCK, "its code loses the job's lock at that moment")                             \
     X(TICK_ABORT_TERM, "its leadership is then given up")                                          \
     X(TICK_ABORT_AWAITS, "and the job's next run waits briefly for the next one")                  \
     X(TICK_OVERTAKEN, "a tick that a later one overtook is reported")                              \

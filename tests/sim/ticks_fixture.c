@@ -89,10 +89,16 @@ static void hand_over(void *owner, const char *job, int64_t tick)
     f.handed_to = tick;
 }
 
+static void abandon(void *owner, const char *job, uint64_t ticket)
+{
+    (void)owner, (void)job;
+    f.abandoned_ticket = ticket;
+}
+
 void replace_member(void)
 {
     const irx__tick_port port = {NULL, look,   write_page,   release,   settle, report,
-                                 lock, unlock, next_waiting, hand_over, NULL,   NULL};
+                                 lock, unlock, next_waiting, hand_over, NULL,   abandon};
     irx__ticks_free(f.ticks, NULL);
     f.ticks = irx__ticks_new(&port, IRX_VALUE_MAX);
     f.lock_cookie = NULL;

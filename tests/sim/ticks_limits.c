@@ -227,8 +227,10 @@ static void an_abandoned_run_loses_its_lock_and_its_term(void **state)
     const request *r = ASK_AS(SKIP, .tick = 1);
     pass_time(1000 + DRAIN_MS - 1);
     assert_non_null(f.lock_cookie);
+    assert_int_equal(f.abandoned_ticket, 0);
     pass_time(1);
     assert_int_equal(abort_of(r), IRX_ABORT_ABANDONED);
+    assert_int_equal(f.abandoned_ticket, r->ticket);
     assert_true(!f.lock_cookie && !f.needs.is_busy && f.needs.has_abandoned);
     assert_int_equal(complete_request(r), 0);
     assert_true(page_has("'outcome':'failed'"));

@@ -78,7 +78,7 @@ static void abandon(irx__ticks *ticks, irx__run *run)
     const bool shares_token = facts->leads && run->start.token.term == facts->token.term;
     irx__abort *found = find(ticks, run->call.ticket);
     found->is_abandoned = true;
-    if (ticks->port.abandon) {
+    if (ticks->port.abandon && IRX__RULE(TICK_ABORT_LOCK)) {
         ticks->port.abandon(ticks->port.owner, run->call.job->name, run->call.ticket);
     }
     found->end_code = irx__run_fail(ticks, run, facts->now_ms);

@@ -166,6 +166,22 @@ onMedia(['redis'], (place) => {
     );
   });
 
+  it('a waiting call of an abandoned run takes the lock as any other caller does', async (t) => {
+    const { port } = await startProxy(t, Number(new URL(place.url).port), 25);
+    const url = `redis://127.0.0.1:${port}`;
+    const election = await started(t, { name: freshName(), url, ...PATIENT, drainLimit: 50 });
+    election.on('warning', () => {});
+    const terms = [];
+    const hold = async ({ token }) => {
+      if (terms.push(token.term) === 1) await new Promise(() => {});
+    };
+    const hang = () => Promise.all([0, 1].map(() => election.withLock('report', hold, ENDLESS)));
+    const options = { ...ALONE, timeLimit: 2000 };
+    await assert.rejects(election.runOnce('report', 0, hang, options), { code: 'CANCELLED' });
+    await until(() => terms.length === 2, 'the second call holds the lock');
+    assert.ok(terms[1] > terms[0], `under the terms ${terms}`);
+  });
+
   it("jobs and the application do not use up each other's locks", async (t) => {
     const election = await started(t, {
       name: freshName(),

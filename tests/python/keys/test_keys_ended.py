@@ -136,6 +136,7 @@ async def test_a_stop_ends_a_refresh_that_waits_for_its_listing(name):
         running = asyncio.create_task(group.run_keys(print, keys=keys))
         await is_listing.wait()
         refreshing = asyncio.create_task(group.refresh_keys())
-        await asyncio.sleep(0.2)  # it has sent its message by then
+        await asyncio.sleep(0)
+        await group._group.own.send("all", "later")  # so the refresh has sent its own message
         assert not refreshing.done()
     await asyncio.wait_for(asyncio.gather(running, refreshing), LIMIT)

@@ -42,6 +42,16 @@ const STORES: Record<string, () => Promise<Store>> = {
 
 const now = () => Date.now() / 1000;
 
+/** After `start`, up to and including `end`. */
+function dueSeconds(period: Release[string] | undefined, start: number, end: number) {
+  if (typeof period !== 'number') return [];
+  const first = Math.floor(start / period) + 1;
+  return Array.from(
+    { length: Math.floor(end / period) + 1 - first },
+    (_, n) => (first + n) * period,
+  );
+}
+
 const OurCron = ((time, options) =>
   LeaderCron(time, {
     name: options!.name!,
@@ -98,8 +108,13 @@ async function compare(store: Store, successor: 'oldest' | 'newest', title: stri
           .map((it) => it.second)
           .sort();
       const start = before[job] === after[job] ? from : ended;
-      const [actual, expected] = [secondsOf(ours, start), [...new Set(secondsOf(plain, start))]];
+      const [actual, expected] = [secondsOf(ours, start), dueSeconds(after[job], start, to)];
       assert.deepEqual(actual, expected, `${message} ran at ${actual}, not ${expected}`);
+      // `@Cron` alone is no measure: it loses ticks while a busy machine stalls the process.
+      const plainSeconds = secondsOf(plain, start);
+      const lacking = plainSeconds.filter((second) => !actual.includes(second));
+      assert.deepEqual(lacking, [], `${message} lacks ticks of @Cron`);
+      assert.equal(actual.length > 0, plainSeconds.length > 0, `${message} ran on one side only`);
       const all = secondsOf(ours, from);
       const isDue = (second: number) =>
         [before, after].some((it) => second % Number(it[job]) === 0);

@@ -44,9 +44,9 @@ typedef struct fixture {
     void *lock_cookie; /* null: no lock is requested */
     int lock_requests;
     uint64_t abandoned_ticket; /* of the run whose code last lost the job's lock */
-    irx_once_request limits; /* the attempts, delay and time limit of each request */
-    const int64_t *waiting;  /* other members' ticks, in order, up to IRX__NO_TICK; null: none */
-    int64_t handed_to;       /* the last of them that was given the leadership */
+    irx_once_request limits;   /* the attempts, delay and time limit of each request */
+    const int64_t *waiting;    /* other members' ticks, in order, up to IRX__NO_TICK; null: none */
+    int64_t handed_to;         /* the last of them that was given the leadership */
     int reports;
     irx_error report; /* the last one */
     request requests[REQUESTS];

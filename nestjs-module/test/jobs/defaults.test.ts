@@ -25,7 +25,7 @@ describe('a job that may be repeated', () => {
   it('runs at a single date, and at each fireOnTick()', async () => {
     const runs: string[] = [];
     class Work {
-      @LeaderCron(new Date(Date.now() + 2000), { name: 'date', retry: true })
+      @LeaderCron(new Date(Date.now() + 5000), { name: 'date', retry: true })
       async date() {
         runs.push('date');
       }

@@ -27,10 +27,16 @@ export function protectedKeys(instance: Fields): string[] {
   });
 }
 
-/** During a deploy, the sender's class can have a hidden field of which this release of the class knows nothing. */
-export function dropUnprotected(instance: Fields, keys: string[]): void {
+/**
+ * During a deploy, the sender's class can have a hidden field of which this release of the class knows nothing.
+ * The `needed` fields stay readable, but a serializer does not find them.
+ */
+export function dropUnprotected(instance: Fields, keys: string[], needed: string[] = []): void {
   const own = keys.length > 0 ? protectedKeys(instance) : [];
-  for (const key of keys) if (!own.includes(key)) Reflect.deleteProperty(instance, key);
+  for (const key of keys.filter((it) => !own.includes(it))) {
+    if (needed.includes(key)) Object.defineProperty(instance, key, { enumerable: false });
+    else Reflect.deleteProperty(instance, key);
+  }
 }
 
 /** The value's JSON, without the protected fields of any instance in it. */
@@ -123,7 +129,11 @@ function isChanged(views: Views, name: string, value: unknown): boolean {
     if (view === undefined) return true;
     const shown = view[name];
     if (isDeepStrictEqual(shown, serialized(value, ROUTES[at]!))) return false;
-    return JSON.stringify(shown) !== JSON.stringify(value);
+    try {
+      return JSON.stringify(shown) !== JSON.stringify(value);
+    } catch {
+      return true; // an error's field may be a BigInt
+    }
   });
 }
 

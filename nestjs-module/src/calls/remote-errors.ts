@@ -66,7 +66,7 @@ export async function packError(error: unknown, classes: Classes): Promise<boole
     if (rpc && (held === error || !(held instanceof Error)))
       details.rpcClass = nearest(errorsOf(rpc));
   }
-  if (keepsClass && hasRules(error))
+  if (hasRules(error))
     Object.assign(details, { needsRules: true, protects: protectedKeys(error as Fields) });
   // Without its class's rules, a filter that serializes the copy would show the fields that they hide.
   const withheld = !keepsClass && hasRules(error) ? Object.keys(error) : [];
@@ -101,11 +101,9 @@ export async function unpackError(error: unknown, classes: Classes): Promise<nev
   prototype = classes.get(declaredClass!) ?? prototype;
   if (prototype) Object.setPrototypeOf(rebuilt, prototype);
   if (needsRules) {
-    const own = Object.keys(fields).filter((it) => !isHttp || !['status', 'response'].includes(it));
-    dropUnprotected(
-      rebuilt as Error & Fields,
-      own.filter((it) => protects?.includes(it) ?? true),
-    );
+    const hidden = Object.keys(rebuilt).filter((it) => protects?.includes(it) ?? true);
+    const readByNest = isHttp ? ['status', 'response'] : rpc ? ['error'] : [];
+    dropUnprotected(rebuilt as Error & Fields, hidden, ['name', 'message', 'stack', ...readByNest]);
   }
   throw rebuilt;
 }

@@ -390,6 +390,40 @@ describe('a remote error whose class hides fields', () => {
     assert.deepEqual([error.card, error.pin, error.reason], [undefined, 1234, 'expired']);
   });
 
+  it("keeps a hidden field of Nest's own for Nest, but not for a serializer", async () => {
+    class Quiet extends ConflictException {}
+    class Earlier extends ConflictException {}
+    class QuietRpc extends RpcException {}
+    for (const key of ['response', 'message']) Exclude()(Quiet.prototype, key);
+    Exclude()(QuietRpc.prototype, 'error');
+    const releases: Classes[][] = [
+      [{}],
+      [{ Quiet }],
+      [{ Quiet }, {}],
+      [{ Quiet }, { Quiet: Earlier }],
+    ];
+    for (const [onLeader, onStandby] of releases) {
+      const thrown = new Quiet('secret');
+      const error = await thrownWith(onLeader!, thrown, onStandby);
+      assert.deepEqual([error.getResponse(), error.message], [thrown.getResponse(), 'secret']);
+      assert.doesNotMatch(JSON.stringify(instanceToPlain(error)), /secret/);
+      assert.equal(instanceToPlain(error).status, 409);
+    }
+    const rpc: unknown = await thrownWith({}, new QuietRpc({ card: 'secret' }));
+    assert.deepEqual((rpc as RpcException).getError(), { card: 'secret' });
+    assert.doesNotMatch(JSON.stringify(instanceToPlain(rpc)), /secret/);
+  });
+
+  it('arrives if a rule changes a field that JSON cannot carry', async () => {
+    class Overdrawn extends ConflictException {
+      @Transform(({ value }) => String(value)) cents = 10n;
+    }
+    for (const classes of [{}, { Overdrawn }] as Classes[]) {
+      const error = await thrownWith(classes, new Overdrawn('overdrawn'));
+      assert.deepEqual([error.message, error.getStatus()], ['overdrawn', 409]);
+    }
+  });
+
   it('loses the hidden fields of the instances in its body', async () => {
     class Card {
       brand = 'visa';

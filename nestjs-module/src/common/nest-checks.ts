@@ -11,6 +11,12 @@ const METHODS = [
 ] as const;
 
 export function setDistance(module: { distance: number }, distance: number): void {
+  // From Nest 12.8, this outranks the distance, and Nest assigns it to whatever a global module injects from.
+  Object.defineProperty(module, 'hooksPriority', {
+    get: () => distance,
+    set() {},
+    configurable: true,
+  });
   const exists = typeof module.distance === 'number';
   if (exists && Reflect.set(module, 'distance', distance) && module.distance === distance) return;
   throw changedPackage(

@@ -41,7 +41,8 @@ const ofBackgroundTask = (task) => ({
   options: task.options?.noOverlap,
   runCoordinator: task.runCoordinator === OPTIONS.runCoordinator,
   forkProcess: 'forkProcess' in task,
-  executing: 'executing' in task || !('killPending' in task), // both are new in 4.6
+  // 4.6 has `executing` instead, and earlier versions keep no track of runs.
+  inFlight: task.inFlight?.clear || 'executing' in task || !('killPending' in task),
   logger: task.logger,
 });
 

@@ -141,6 +141,7 @@ class Task {
     if (!task.forkProcess || !this.isExclusive || !this.isStarted) return;
     task.forkProcess.removeAllListeners('exit').removeAllListeners('message').kill('SIGKILL');
     Object.assign(task, { forkProcess: undefined, executing: false });
+    task.inFlight?.clear();
     task.start().catch((/** @type {unknown} */ error) => task.logger.error(error));
   }
 

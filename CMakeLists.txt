@@ -1,7 +1,7 @@
 # The C library (static and shared), its command, tests, benchmarks and examples.
 # The Node addon and the Python extension have build files of their own. All three compile every C
 # file in core/, and share the lists core/third_party.txt (hiredis, libev and so on) and core/flags.txt.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 # After a change of the version, run scripts/copy_version.py.
 project(interrex VERSION 0.10.0 DESCRIPTION "Leader election" LANGUAGES C)
 
@@ -21,7 +21,7 @@ set(INTERREX_SANITIZE "" CACHE STRING "Sanitizers: 'address,undefined' or 'threa
 if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)
 endif()
-set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)

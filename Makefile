@@ -31,7 +31,7 @@ docs: build ## the manual and the API references as a searchable site, in build/
 test: build ## linters and the quick tests of every language; FEATURE=locks runs all tests of one feature
 	@scripts/test.sh $(if $(FEATURE),feature,quick)
 
-TOOLS = valgrind spin clang-14 libclang-rt-14-dev clang-tidy-14 shellcheck libfaketime
+TOOLS = valgrind spin clang-22 libclang-rt-22-dev clang-tidy-22 shellcheck libfaketime
 
 test-more: build ## the rest of CI: long tests, the manual, recipes under faults, compatibility, ASan, packaging and a realistic application
 	@scripts/bootstrap.sh $(TOOLS)
@@ -81,7 +81,7 @@ install-matrix: build ## what is published, installed as strangers do: managers,
 	@tests/package/matrix/run
 
 lint: bootstrap ## formatting, linters and the rules of the architecture
-	@scripts/bootstrap.sh clang-tidy-14 shellcheck
+	@scripts/bootstrap.sh clang-tidy-22 shellcheck
 	@scripts/test.sh lint new
 
 format: bootstrap ## rewrite sources as the formatters want them
@@ -97,7 +97,7 @@ servers: build ## the tests that talk to Redis or etcd on Valkey 8, Redis 8 and 
 	@scripts/servers.sh
 
 fuzz: ## what reads foreign bytes under libFuzzer, FUZZ_SECONDS (20) for each target
-	@scripts/bootstrap.sh clang-14 libclang-rt-14-dev
+	@scripts/bootstrap.sh clang-22 libclang-rt-22-dev
 	@scripts/fuzz.sh
 
 model: ## the models of the protocols, every state within their bounds

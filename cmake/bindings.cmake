@@ -25,7 +25,7 @@ if(INTERREX_NODE_HEADERS)
   target_include_directories(interrex_node SYSTEM PRIVATE "${INTERREX_NODE_HEADERS}" third_party/node-addon-api)
   target_include_directories(interrex_node PRIVATE core)
   target_compile_definitions(interrex_node PRIVATE NAPI_VERSION=8 NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS)
-  target_compile_options(interrex_node PRIVATE ${flags} -std=c++17 -Wall -Wextra
+  target_compile_options(interrex_node PRIVATE ${flags} -std=c++23 -Wall -Wextra
                                                $<$<BOOL:${INTERREX_WERROR}>:-Werror>)
   if(NOT APPLE) # where a library's own symbols come first anyway
     target_link_options(interrex_node PRIVATE LINKER:--exclude-libs,ALL LINKER:-Bsymbolic)
@@ -41,6 +41,6 @@ if(INTERREX_PYTHON_HEADERS)
   interrex_binding(interrex_python "${folder}" _interrex.abi3.so ${sources})
   target_include_directories(interrex_python SYSTEM PRIVATE "${INTERREX_PYTHON_HEADERS}")
   target_include_directories(interrex_python PRIVATE core)
-  target_compile_definitions(interrex_python PRIVATE Py_LIMITED_API=0x030B0000)
+  target_compile_definitions(interrex_python PRIVATE Py_LIMITED_API=0x030E0000)
   target_link_libraries(interrex_python PRIVATE interrex_flags)
 endif()

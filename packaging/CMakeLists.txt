@@ -1,7 +1,7 @@
 # What is published for one kind of machine, in one go: the library, the Node addon, the Python
 # extension and the command, from the same objects. packaging/compile.sh runs this with a compiler for that machine,
 # and packaging/native.sh with the compiler of this one.
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(interrex_published LANGUAGES C CXX)
 get_filename_component(root "${CMAKE_CURRENT_SOURCE_DIR}" DIRECTORY)
 set(THREADS_PREFER_PTHREAD_FLAG ON)
@@ -38,7 +38,7 @@ function(published_module name output_directory exports)
     ${name} MODULE ${ARGN} "$<FILTER:$<TARGET_OBJECTS:interrex_core>,EXCLUDE,/(openssl|libpq/library)\\.c>"
                    $<TARGET_OBJECTS:interrex_third_party>)
   set_target_properties(${name} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY "${output_directory}"
-                                           C_STANDARD 11 C_EXTENSIONS OFF CXX_STANDARD 17
+                                           C_STANDARD 23 C_EXTENSIONS OFF CXX_STANDARD 23
                                            CXX_STANDARD_REQUIRED ON)
   target_include_directories(${name} PRIVATE "${root}/core/include" "${root}/core")
   target_include_directories(${name} SYSTEM PRIVATE "${root}/third_party"
@@ -68,7 +68,7 @@ function(python_extension name folder suffix headers)
   target_include_directories(${name} SYSTEM PRIVATE ${headers})
 endfunction()
 python_extension(_interrex python ${extension_suffix} "${PYTHON_HEADERS}")
-target_compile_definitions(_interrex PRIVATE Py_LIMITED_API=0x030B0000)
+target_compile_definitions(_interrex PRIVATE Py_LIMITED_API=0x030E0000)
 if(WIN32)
   import_node_api(interrex)
   import_python_api(_interrex)

@@ -196,7 +196,7 @@ def check_node() -> None:
             "vendor/ has binaries for other platforms, which this build would lack. Upgrade them "
             "as you installed them, with `make packages TARGETS=...` or from a release"
         )
-    check_version("node", (20, 19), "Put a newer Node.js first in PATH")
+    check_version("node", (26, 0), "Put a newer Node.js first in PATH")
 
 
 def check_tool(name: str) -> None:

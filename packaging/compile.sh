@@ -14,7 +14,7 @@ arm64 | arm64-musl | darwin-arm64) processor=aarch64 ;;
 *) echo "compile: $target is none of x64, arm64, x64-musl, arm64-musl, darwin-x64, darwin-arm64, win32-x64" >&2; exit 1 ;;
 esac
 case $target in
-darwin-*) system=Darwin triple=$processor-macos.11.0 ;; # the oldest that Node 22 runs on
+darwin-*) system=Darwin triple=$processor-macos.11.0 ;; # the first for arm64
 win32-*) system=Windows triple=$processor-windows-gnu ;;
 *-musl) system=Linux triple=$processor-linux-musl ;;
 *) system=Linux triple=$processor-linux-gnu.2.28 ;; # the glibc of Debian 10, RHEL 8 and Node's own binaries
@@ -95,7 +95,7 @@ else # no C library is published for these
 fi
 cached() { grep -qsxF "$1" "$build/CMakeCache.txt"; }
 { cached "FREE_THREADED_HEADERS:STRING=$free_threaded_headers" && cached "CMAKE_C_FLAGS_RELEASE:STRING=$flags"; } ||
-    cmake -S packaging -B "$build" -G Ninja --log-level=WARNING --no-warn-unused-cli \
+    cmake -S packaging -B "$build" -G Ninja --log-level=WARNING -Wno-unused-cli \
     -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE="$flags" -DCMAKE_CXX_FLAGS_RELEASE="$flags" \
     -DCMAKE_SYSTEM_NAME=$system -DCMAKE_SYSTEM_PROCESSOR="$processor" \
     -DCMAKE_C_COMPILER="$build/tools/cc" -DCMAKE_CXX_COMPILER="$build/tools/c++" \

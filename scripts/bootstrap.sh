@@ -20,17 +20,20 @@ mkdir -p .toolchain
 exec 9>.toolchain/lock
 if command -v flock >/dev/null; then flock 9; fi
 
+knows_standard() { "$1" -x "$2" "-std=${2}23" -fsyntax-only /dev/null 2>/dev/null; } # COMPILER LANGUAGE
+refuse_compiler() {
+    echo "bootstrap: $1 is missing or does not know $2: put GCC 16 or a current Clang first in PATH" >&2
+    exit 1
+}
+
 # ---- Debian packages -------------------------------------------------------------------------
 
-debian=(gcc g++ make cmake ninja-build ccache python3-dev redis-server)
-tools=(gcc g++ cmake ninja python3 redis-server)
-if [ "$purpose" = packages ]; then # any compiler and Python will do, wherever they come from
-    debian=(make "$@") tools=(cc python3)
-    command -v cc >/dev/null || debian+=(gcc libc6-dev)
-    if packs node; then
-        tools+=(c++)
-        command -v c++ >/dev/null || debian+=(g++)
-    fi
+debian=(gcc g++ make ninja-build ccache redis-server)
+tools=(gcc g++ ninja python3 redis-server)
+if [ "$purpose" = packages ]; then # the packages must not depend on a compiler's libraries in this checkout
+    debian=(make "$@") tools=(python3)
+    knows_standard cc c || refuse_compiler cc C23
+    ! packs node || knows_standard c++ c++ || refuse_compiler c++ C++23
     command -v python3 >/dev/null || debian+=(python3)
 elif [ "$purpose" = tests ]; then
     debian+=(pkg-config libcmocka-dev postgresql libpq-dev libssl-dev openssl pgbouncer mariadb-server-core
@@ -102,14 +105,13 @@ locked_tool() {
     cp "packaging/$1.lock" .venv/
 }
 
-cmake_will_do() {
-    command -v ninja >/dev/null && cmake --version 2>/dev/null | grep -E 'version (3\.(2[2-9]|[3-9][0-9])|[4-9])' >/dev/null
-}
+cmake_will_do() { cmake --version 2>/dev/null | grep -E 'version (4\.([4-9]|[1-9][0-9])|[5-9])' >/dev/null; }
+cmake_and_ninja_will_do() { command -v ninja >/dev/null && cmake_will_do; }
 
 # Debian and Ubuntu keep pip and Python's headers in packages of their own, which only root could install.
 packaging_tools() {
     local include wheel
-    if ! packs sdist && cmake_will_do && node_will_do && python3 -c 'import pip' 2>/dev/null; then return; fi
+    if ! packs sdist && cmake_and_ninja_will_do && node_will_do 24 && python3 -c 'import pip' 2>/dev/null; then return; fi
     if [ ! -x .venv/bin/pip ] && ! python3 -m venv .venv >/dev/null 2>&1; then
         echo 'bootstrap: pip into .venv'
         python3 -m venv --without-pip .venv
@@ -124,20 +126,20 @@ packaging_tools() {
         scripts/unpack-debian.sh .toolchain/python-headers "lib${include##*/}-dev" || true # only the wheel needs them
     fi
     ! packs sdist || locked_tool setuptools
-    ! packs node || cmake_will_do || locked_tool cmake
+    ! packs node || cmake_and_ninja_will_do || locked_tool cmake
 }
 
 # ---- Node: the machine's if it will do, else one of our own ----------------------------------------
 
-# Building an addon takes Node 20.19 or newer, npm, and the headers that lie beside the binary.
+# node_will_do MAJOR: building an addon takes npm, and the headers that lie beside the binary.
 node_will_do() {
     command -v npm >/dev/null && node -e '
-        const [major, minor] = process.versions.node.split(".").map(Number)
         const headers = require("path").join(process.execPath, "../../include/node/node_api.h")
-        const recent = major > 20 || (major === 20 && minor >= 19)
-        process.exit(recent && require("fs").existsSync(headers) ? 0 : 1)' 2>/dev/null
+        const recent = parseInt(process.versions.node) >= Number(process.argv[1])
+        process.exit(recent && require("fs").existsSync(headers) ? 0 : 1)' "$1" 2>/dev/null
 }
 
+# Only for packing, which also runs on a Mac whose Python is too old for toolchain.py. Node-API is the same in later versions.
 own_node() {
     echo "bootstrap: Node.js into .toolchain"
     rm -rf .toolchain/node .toolchain/bin/node
@@ -151,6 +153,24 @@ own_node() {
             >".toolchain/bin/$tool"
         chmod +x ".toolchain/bin/$tool"
     done
+}
+
+# ---- compiler, CMake, Node and Python: the machine's if they are recent, else conda-forge's -------------
+
+python=python$(cat .python-version)
+
+recent_tools() {
+    local missing=() installer=.toolchain/installer
+    [ "$(gcc -dumpversion 2>/dev/null | cut -d . -f 1)" -ge 16 ] 2>/dev/null || missing+=(gcc)
+    cmake_will_do || missing+=(cmake)
+    node_will_do 26 || missing+=(node)
+    "$python" -c '' 2>/dev/null || missing+=(python)
+    [ ${#missing[@]} -gt 0 ] || return 0
+    echo "bootstrap: ${missing[*]} into .toolchain"
+    python3 -m venv --clear $installer
+    $installer/bin/pip install --quiet --no-compile --require-hashes --only-binary :all: --no-deps -r scripts/rattler.lock
+    $installer/bin/python scripts/toolchain.py "${missing[@]}"
+    hash -r
 }
 
 # ---- promtool: reads the alerts and the dashboard's queries --------------------------------------------
@@ -199,7 +219,7 @@ elif [ "$purpose" = packages ]; then
     install_debian "${debian[@]}"
     packaging_tools
     packs node || exec scripts/third-party.sh --without-node
-    node_will_do || own_node
+    node_will_do 24 || own_node
     exec scripts/third-party.sh
 fi
 
@@ -213,8 +233,8 @@ started=()
 } &
 started+=($!)
 trap wait EXIT
-[ -x .venv/bin/pip ] || python3 -m venv .venv
-node_will_do || own_node
+recent_tools
+[ -x .venv/bin/pip ] && [ -x ".venv/bin/$python" ] || "$python" -m venv --clear .venv
 npm_packages &
 started+=($!)
 scripts/third-party.sh

@@ -12,7 +12,7 @@ configure() {
         options+=(-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=gold)
     fi
     [ "$(cat "$directory/.options" 2>/dev/null)" != "${options[*]}" ] || return 0
-    cmake -S . -B "$directory" -G Ninja --log-level=WARNING --no-warn-unused-cli "${options[@]}" >/dev/null || return
+    cmake -S . -B "$directory" -G Ninja --log-level=WARNING -Wno-unused-cli "${options[@]}" >/dev/null || return
     echo "${options[*]}" >"$directory/.options"
 }
 

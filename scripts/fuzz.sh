@@ -9,7 +9,7 @@ cd "$root"
 seconds=${FUZZ_SECONDS:-$(share 2 20)}
 seed=$(share 1 0) # 0 draws one
 directory=build/fuzz
-compiler=$(command -v clang-14 || command -v clang) ||
+compiler=$(command -v clang-22 || command -v clang) ||
     { echo 'fuzz: please install clang with its libFuzzer' >&2; exit 1; }
 
 configure "$directory" -DCMAKE_C_COMPILER="$compiler" "$(quickly -O1)" -DINTERREX_FUZZ=ON \

@@ -2,7 +2,7 @@
 # The stricter checks, for files added since commit 504ac8a, committed or not. Older files are exempt, also when
 # they are edited, renamed or imported. All workflows are checked.
 #   lint-new.sh [CHECK...]    any of: clang-tidy shellcheck tsc mypy actionlint
-# Prints one TAP line for each. LINT_BASE names another commit. Needs `scripts/bootstrap.sh clang-tidy-14 shellcheck`.
+# Prints one TAP line for each. LINT_BASE names another commit. Needs `scripts/bootstrap.sh clang-tidy-22 shellcheck`.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/env.sh"
 cd "$root"
@@ -69,11 +69,11 @@ check_clang_tidy() {
         -isystem "$(node -p 'path.resolve(process.execPath, "../../include/node")')"
         -isystem "$(python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')")
     for file; do
-        dialect=(-xc -std=c11) options=()
-        [ "$(language "$file")" = c ] || dialect=(-xc++ -std=c++17 -DNAPI_VERSION=8)
+        dialect=(-xc -std=c23) options=()
+        [ "$(language "$file")" = c ] || dialect=(-xc++ -std=c++23 -DNAPI_VERSION=8)
         # cmocka does not declare that a failed assertion ends the test, so the analyser walks on past assert_non_null.
         ! is_test "$file" || options=('--checks=-clang-analyzer-core.NullDereference,-clang-analyzer-core.NonNullParamChecker')
-        printf '%q ' clang-tidy-14 --quiet "${options[@]}" "$file" -- "${dialect[@]}" "${flags[@]}"
+        printf '%q ' clang-tidy-22 --quiet "${options[@]}" "$file" -- "${dialect[@]}" "${flags[@]}"
         printf '\0'
     done | huge_pages xargs -0 -n 1 -P "$(nproc)" bash -c
 }

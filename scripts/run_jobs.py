@@ -100,14 +100,13 @@ def start(job: Job) -> int:
     job.began = time.monotonic()
     with job.log.open("w") as log, open(os.devnull) as nothing:
         files = enumerate((nothing, log, log))
+        # Linux shares the cores among sessions first, so a job with many busy threads delays the
+        # timers of the others no more than one thread would. Not every Python can pass `setsid`.
         return os.posix_spawnp(
-            "env",
-            ["env", *job.command],
+            "setsid",
+            ["setsid", "env", *job.command],
             os.environ,
             file_actions=[(os.POSIX_SPAWN_DUP2, file.fileno(), to) for to, file in files],
-            # Linux shares the cores among sessions first, so a job with many busy threads delays
-            # the timers of the others no more than one thread would.
-            setsid=True,
             setsigdef=(signal.SIGINT, signal.SIGQUIT, signal.SIGPIPE),
         )
 

@@ -73,7 +73,7 @@ jobs:
           path: dist
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: packaging/release --for-real
       - run: mkdir python && cp dist/*.whl dist/interrex-[0-9]*.tar.gz python
       - uses: pypa/gh-action-pypi-publish@release/v1 # with attestations

@@ -22,11 +22,11 @@ jobs:
           path: dist
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.11'
+          python-version: '3.14'
       - run: tests/ports/native.sh install
       - run: python tests/windows/run --native build/native
       # The runner's image has PostgreSQL. Redis has no Windows build.

@@ -9,13 +9,12 @@ import subprocess
 from harness.environment import ROOT
 from harness.results import Results, percentile, text
 
-NODES = ("node", str(ROOT / ".toolchain/node-24/bin/node"))
 AWAITS = (10, 100)
 WARM_UP, BATCH = 6000, 300  # requests
 
 
-def _connect(stack: contextlib.ExitStack, node: str, variant: str) -> http.client.HTTPConnection:
-    command = [node, str(ROOT / "bench/node/route.js"), variant]
+def _connect(stack: contextlib.ExitStack, variant: str) -> http.client.HTTPConnection:
+    command = ["node", str(ROOT / "bench/node/route.js"), variant]
     server = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     stack.enter_context(server)
     assert server.stdout is not None
@@ -38,20 +37,18 @@ def _cpu_us(connection: http.client.HTTPConnection, awaits: int, requests: int) 
 
 def run(quick: bool, results: Results) -> None:
     rows = []
-    for node in NODES:
-        major = subprocess.check_output([node, "-p", "parseInt(process.versions.node)"], text=True)
-        with contextlib.ExitStack() as stack:
-            servers = [_connect(stack, node, variant) for variant in ("job", "plain")]
-            for server in servers:
-                _cpu_us(server, AWAITS[0], BATCH if quick else WARM_UP)
-            for awaits in AWAITS:
-                turns = range(2 if quick else 25)
-                rounds = [[_cpu_us(it, awaits, BATCH) for it in servers] for _ in turns]
-                name = f"{awaits} awaits on Node.js {major.strip()}"
-                results.round(section="application", name=name, us=rounds)
-                ours, plain = (percentile(it, 0.5) for it in zip(*rounds, strict=True))
-                rows.append([name, text(ours), text(plain), text(ours / plain)])
-                if awaits == AWAITS[0]:
-                    results.compare(f"A route with {name}", "µs", ours, "without Interrex", plain)
+    with contextlib.ExitStack() as stack:
+        servers = [_connect(stack, variant) for variant in ("job", "plain")]
+        for server in servers:
+            _cpu_us(server, AWAITS[0], BATCH if quick else WARM_UP)
+        for awaits in AWAITS:
+            turns = range(2 if quick else 25)
+            rounds = [[_cpu_us(it, awaits, BATCH) for it in servers] for _ in turns]
+            name = f"{awaits} awaits"
+            results.round(section="application", name=name, us=rounds)
+            ours, plain = (percentile(it, 0.5) for it in zip(*rounds, strict=True))
+            rows.append([name, text(ours), text(plain), text(ours / plain)])
+            if awaits == AWAITS[0]:
+                results.compare(f"A route with {name}", "µs", ours, "without Interrex", plain)
     columns = ["Route", "After a job, µs", "Without Interrex, µs", "Ratio"]
     results.table("CPU time per request", columns, rows)

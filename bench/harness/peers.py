@@ -72,7 +72,7 @@ def one_round(peer: Peer, number: int, port: int, cap_s: float, results: Results
             victim = max(cluster.leaders(), key=lambda member: member.leading[0])
             resident = resident_mb(victim.pid)
             next_s = strike(cluster, victim, signal.SIGKILL, cap_s) / 1e3
-        except (TimedOut, Ended):
+        except TimedOut, Ended:
             pass
     results.round(
         section="peers",

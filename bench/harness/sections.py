@@ -17,7 +17,6 @@ PACKAGES = (
     *("bench/peers/install", "nest-leader-election", "bonkboykz-nestjs-leader-election"),
     "safe-redis-leader",
 )
-NODE_24 = ("bench/install-node",)
 RELEASE = ("bench/build-release",)
 ADDON = ("bench/build-addon", "532043b")
 VALGRIND = ("scripts/bootstrap.sh", "valgrind")
@@ -36,7 +35,7 @@ class Section:
 HEADLINE = (
     (Section("crash", "harness.crash:run", 480, (SEMAPHORE,)),),
     (Section("footprint", "harness.footprint:run", 360),),
-    (Section("application", "harness.application:run", 360, (NODE_24,)),),
+    (Section("application", "harness.application:run", 180),),
     (Section("fenced-add", "harness.fenced_add:run", 360),),
     (Section("postgres-feeds", "harness.postgres_feeds:run", 360),),
     (Section("cost", "harness.cost:run", 180),),

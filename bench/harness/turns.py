@@ -1,7 +1,7 @@
 """Contenders that take turns, each in a process of its own.
 
-In a shared process, Interrex's AsyncLocalStorage would slow the rival's promises, and each would
-collect the other's garbage. The turns let both meet the same load on the machine.
+In a shared process, each would collect the other's garbage. The turns let both meet the same load
+on the machine.
 """
 
 from __future__ import annotations

@@ -56,11 +56,11 @@
       "include_dirs": ["third_party/node-addon-api"],
       "defines": ["NAPI_VERSION=8", "NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS"],
       "cflags_cc!": ["-fno-exceptions"],
-      "cflags_cc": ["<!@(sed -nE 's/^all +//p' core/flags.txt)", "-Wall", "-Wextra", "-std=c++17", "-fexceptions"],
+      "cflags_cc": ["<!@(sed -nE 's/^all +//p' core/flags.txt)", "-Wall", "-Wextra", "-std=c++23", "-fexceptions"],
       "ldflags": ["-Wl,--exclude-libs,ALL", "-Wl,-Bsymbolic"],
       "xcode_settings": {
         "GCC_ENABLE_CPP_EXCEPTIONS": "YES",
-        "OTHER_CPLUSPLUSFLAGS": ["<!@(sed -nE 's/^all +//p' core/flags.txt)", "-std=c++17"]
+        "OTHER_CPLUSPLUSFLAGS": ["<!@(sed -nE 's/^all +//p' core/flags.txt)", "-std=c++23"]
       }
     }
   ],

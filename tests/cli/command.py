@@ -38,12 +38,12 @@ class Place:
     def command(self, verb: str, *words: str) -> list[str]:
         return [str(PROGRAM), verb, *self.arguments, *words]
 
-    def ask(self, verb: str, *words: str, **options: Any) -> "subprocess.CompletedProcess[str]":
+    def ask(self, verb: str, *words: str, **options: Any) -> subprocess.CompletedProcess[str]:
         command = self.command(verb, *words)
         return subprocess.run(command, capture_output=True, text=True, timeout=LIMIT, **options)
 
     @contextlib.contextmanager
-    def running(self, *words: str, **options: Any) -> Iterator["subprocess.Popen[str]"]:
+    def running(self, *words: str, **options: Any) -> Iterator[subprocess.Popen[str]]:
         """`interrex run`, ended with the block."""
         pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True, **options}
         with subprocess.Popen(self.command("run", *words), **pipes) as process:
@@ -56,7 +56,7 @@ class Place:
 def lives(pid: int) -> bool:
     try:
         state = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return False
     return state != "Z"
 

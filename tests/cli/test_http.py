@@ -23,7 +23,7 @@ PATHS = ["/", "/leader", "/healthz", "/readyz", "/metrics", "/events"]
 class Sidecar:
     """`interrex run --http` on a port of its own choice."""
 
-    def __init__(self, process: "subprocess.Popen[str]") -> None:
+    def __init__(self, process: subprocess.Popen[str]) -> None:
         self.process = process
         line = process.stderr.readline()
         self.port = int(re.fullmatch(r"interrex: http://127\.0\.0\.1:(\d+)\n", line)[1])

@@ -296,7 +296,7 @@ def test_fragments_of_javascript_are_well_formed() -> None:
 
 
 def test_fragments_of_c_are_well_formed() -> None:
-    command = ["gcc", "-std=c11", "-fsyntax-only", "-Icore/include", "-xc", "-"]
+    command = ["gcc", "-std=c23", "-fsyntax-only", "-Icore/include", "-xc", "-"]
     for block in fragments("c"):
         text = (
             f"#include <interrex.h>\nvoid fragment(irx_election *election)\n{{\n{block.text}\n}}\n"

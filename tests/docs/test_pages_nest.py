@@ -55,9 +55,8 @@ class Nest:
         template = templates / ("ts-esm" if modern else "ts")
         folder = self.folder / ".test"
         shutil.rmtree(folder, ignore_errors=True)
-        settings = json.loads(
-            (template / "tsconfig.json").read_text().replace("<%= strict %>", "true")
-        )
+        text = (template / "tsconfig.json").read_text().replace("<%= strict %>", "true")
+        settings = json.loads(re.sub(r"<% if \(spec\).*?<% } %>", "", text))
         settings["compilerOptions"].pop("types", None)  # of its test runner, which is not here
         settings["include"] = ["src"]
         for name, files in APPLICATIONS.items():

@@ -8,10 +8,10 @@
 nestjs-module/smoke/locked.sh ../../tests/package/nest_git
 mkdir "$work/bin"
 tools=$root/tests/package/nest_git/node_modules
-# A folder that is named after version 12 gets it. npm 12 needs a newer Node.js.
+# A folder that is named after version 12 gets it.
 cat >"$work/bin/npm" <<SH
 #!/bin/sh
-case \$PWD in */npm12*) PATH="$tools/node-linux-$(node -p process.arch)/bin:\$PATH" exec "$tools/.bin/npm" "\$@" ;; esac
+case \$PWD in */npm12*) exec "$tools/.bin/npm" "\$@" ;; esac
 exec "$(command -v npm)" "\$@"
 SH
 cat >"$work/bin/pnpm" <<SH
@@ -82,7 +82,7 @@ create() {
     case $manager in
     uv) python_project && uv init --name shop ;;
     pip) python_project && python -m venv .venv && printf '# no final newline' >requirements.txt ;;
-    poetry) python_project && poetry init --no-interaction --name shop --python '>=3.11' && poetry lock ;;
+    poetry) python_project && poetry init --no-interaction --name shop --python '>=3.14' && poetry lock ;;
     django) python_project && uv init --name shop && echo '{}' >package.json ;;
     *) node_project "$manager" ;;
     esac

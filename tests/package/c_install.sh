@@ -31,7 +31,7 @@ int main(void)
 C
 cp "$work/consumer/main.c" "$work/consumer/main.cpp"
 cat >"$work/consumer/CMakeLists.txt" <<'CMAKE'
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES C)
 find_package(interrex REQUIRED)
 foreach(kind interrex static shared)
@@ -69,7 +69,7 @@ export PKG_CONFIG_PATH=$libdir
     printf '}\n'
 } >"$work/head.c"
 # shellcheck disable=SC2046 # the flags are words
-claim 'the example in interrex.h compiles' gcc -std=gnu11 -Wall -Wextra -Werror "$work/head.c" -o "$work/head" \
+claim 'the example in interrex.h compiles' gcc -std=gnu23 -Wall -Wextra -Werror "$work/head.c" -o "$work/head" \
     $(pkg-config --cflags --libs interrex) -Wl,-rpath,"$(pkg-config --variable=libdir interrex)"
 claim 'and leads, its library found by an rpath' timeout 20 "$work/head"
 

@@ -13,5 +13,5 @@ for build in cmake node python; do
         scripts/check_flags.py "$build" "$work/flags.txt"
 done
 claim 'no build says a flag of the list for itself' bash -c \
-    '! grep -nE -- "-fno-strict-aliasing|-fvisibility|-std=c11|EV_(STANDALONE|USE)|_GNU_SOURCE|NDEBUG" \
+    '! grep -nE -- "-fno-strict-aliasing|-fvisibility|-std=c23|EV_(STANDALONE|USE)|_GNU_SOURCE|NDEBUG" \
         CMakeLists.txt cmake/*.cmake binding.gyp setup.py'

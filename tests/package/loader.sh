@@ -27,10 +27,8 @@ refuses() { # refuses DESCRIPTION WORDS [NAME=VALUE]
 }
 
 loads 'the addon that came with the package' "$prebuilt"
-permission=--permission # Node 20 calls it experimental
-node --permission -e '' 2>/dev/null || permission=--experimental-permission
 loads 'under the permission model, where Node.js may read the application alone' "$prebuilt" \
-    "NODE_OPTIONS=$permission --allow-addons --allow-fs-read=$work/* --no-warnings"
+    "NODE_OPTIONS=--permission --allow-addons --allow-fs-read=$work/* --no-warnings"
 cp "$prebuilt" other.node
 loads 'the one that INTERREX_ADDON names' "$work/other.node" INTERREX_ADDON=other.node
 refuses 'one that is not there' 'INTERREX_ADDON names this file: correct it, or unset it' INTERREX_ADDON=gone.node

@@ -6,7 +6,7 @@
 [ $# -gt 0 ] || set -- npm pnpm
 nestjs-module/smoke/locked.sh ../../tests/package/nest_git
 tools=$root/tests/package/nest_git/node_modules
-PATH=$tools/node-linux-$(node -p process.arch)/bin:$tools/.bin:$PATH
+PATH=$tools/.bin:$PATH
 # Every installation compiles the same sources in another folder.
 export CC='ccache cc' CXX='ccache c++' CCACHE_NOHASHDIR=1 CFLAGS=-O0 CXXFLAGS=-O0 npm_config_prefer_offline=true
 export REPOSITORY=file://$work/repository

@@ -14,7 +14,7 @@ class Printed:
         assert found, f"docs/{page} has no {file or language} block under {section!r}"
         self.where, self.text = str(found[0]), found[0].text
 
-    def swap(self, old: str, new: str, times: int = 1) -> "Printed":
+    def swap(self, old: str, new: str, times: int = 1) -> Printed:
         found = self.text.count(old)
         assert found == times, f"{self.where} has {old!r} {found} times, not {times}"
         self.text = self.text.replace(old, new)
@@ -28,7 +28,7 @@ class Printed:
         assert ended, f"{self.where} has no {last!r} after {first!r}"
         return first + middle + last
 
-    def repeat(self, part: str, name: str, jobs: list[str]) -> "Printed":
+    def repeat(self, part: str, name: str, jobs: list[str]) -> Printed:
         """One copy of `part` for each job, with the job in place of `name`."""
         assert name in part, f"{self.where} has no {name!r} in {part!r}"
         return self.swap(part, "".join(part.replace(name, job) for job in jobs))

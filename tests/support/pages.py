@@ -184,7 +184,7 @@ def projects() -> dict[str, tuple[dict[str, str], list[str]]]:
 
 
 def compile_c(source: pathlib.Path, program: pathlib.Path) -> pathlib.Path:
-    command = ["gcc", "-std=gnu11", "-Wall", "-Wextra", "-Werror", "-Icore/include", str(source)]
+    command = ["gcc", "-std=gnu23", "-Wall", "-Wextra", "-Werror", "-Icore/include", str(source)]
     command += ["build/libinterrex.a", "-pthread", "-lm", "-ldl", "-o", str(program)]
     subprocess.run(command, cwd=ROOT, check=True)
     return program

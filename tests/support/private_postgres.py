@@ -116,7 +116,7 @@ class Server:
                 raise SystemExit(self._complaint("PgBouncer does not answer"))
             time.sleep(0.02)
 
-    def _start_program(self, *words: str) -> "subprocess.Popen[bytes]":
+    def _start_program(self, *words: str) -> subprocess.Popen[bytes]:
         with (self.directory / "log").open("ab") as log:
             return subprocess.Popen(
                 [*stepping_down(), *words],

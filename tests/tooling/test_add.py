@@ -89,7 +89,7 @@ def add(tmp_path):
         ({"package.json": "\ufeff{\r\n}\r\n", "pyproject.toml": "[tool.ruff]"}, "npm", "node"),
         ({**NEST, "pnpm-lock.yaml": ""}, "pnpm", "node nest"),
         ({"package.json": '{"packageManager": "pnpm@10.0.0"}', "yarn.lock": ""}, "pnpm", "node"),
-        ({**PROJECT, ".python-version": "3.11"}, "uv", "sdist"),
+        ({**PROJECT, ".python-version": "3.14"}, "uv", "sdist"),
         ({"pyproject.toml": '[build-system]\nbuild-backend = "uv_build"'}, "uv", "sdist"),
         ({**PROJECT, **PIP, "uv.lock": ""}, "uv", "sdist"),
         ({**PROJECT, **PIP}, "pip", "sdist"),
@@ -202,7 +202,7 @@ def test_a_missing_tool_is_named_before_the_build(add, files, missing, tmp_path)
 
 def test_an_old_node_is_refused(add, tmp_path):
     write_program(tmp_path / "bin/node", "echo v20.9.0")
-    assert "node is v20.9.0, and Interrex needs 20.19" in add(NODE)
+    assert "node is v20.9.0, and Interrex needs 26.0" in add(NODE)
 
 
 @pytest.mark.parametrize(

@@ -11,10 +11,10 @@ const TESTED = {
   '@nestjs/core': '10 to 12',
   '@nestjs/schedule': '4 to 12',
   bull: '4.12.6 to 4.16',
-  bullmq: '5.34 to 6.7',
+  bullmq: '5.34 to 6.9',
   'class-transformer': '0.4 and 0.5',
-  cron: '3 and 4',
-  'node-cron': '4.4 to 4.6',
+  cron: '3 to 5',
+  'node-cron': '4.4 to 4.7',
 };
 
 /** Not every package exports its manifest, and a bundle has none. @param {string} name @returns {string} */

@@ -15,7 +15,6 @@ from interrex._calls.dispatch_aio import Aborted, Call, start_arrived
 from interrex._calls.methods import TaskCalls
 from interrex._common import db_connections
 from interrex._common.option_values import check_timeout
-from interrex._common.task_groups import without_stale_cancellation
 from interrex._common.wrappers import name_of
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._jobs.every import Periods, TaskPeriods
@@ -192,7 +191,7 @@ class Election(TaskCalls, TaskPeriods, TaskPolls, TaskLocks, QueueFencing, BaseE
             leadership = body.leadership
             try:
                 with db_connections.checked_async():
-                    result = await without_stale_cancellation(fn(leadership))
+                    result = await fn(leadership)
                 settled = not leadership.draining
             except BaseException as error:
                 try:

@@ -337,10 +337,10 @@ void irx__describe_timeout(irx_error *error, const irx__call *call, int64_t tick
                            const char *cause)
 {
     const bool was_started = call->job->record.tick == tick && retries;
-    char what[IRX_ERROR_TEXT_MAX];
-    snprintf(what, sizeof what, "was not %s within %" PRId64 " ms: %s",
-             was_started ? "finished" : "run", call->grace_ms, cause);
-    describe(error, IRX_ETIMEOUT, call->job->name, tick, what);
+    irx_error what;
+    irx__error_set(&what, IRX_ETIMEOUT, "was not %s within %" PRId64 " ms: %s",
+                   was_started ? "finished" : "run", call->grace_ms, cause);
+    describe(error, IRX_ETIMEOUT, call->job->name, tick, what.text);
 }
 
 void irx__describe_delay(irx_error *error, const irx__run *run, const char *cause)

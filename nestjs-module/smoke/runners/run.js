@@ -1,10 +1,10 @@
 'use strict';
-// The scenario in every test runner, on every Nest: run.js [--nest MAJOR] [NODE...], each a Node.js to run it all on; without
-// one it is this. With --nest they work on that Nest alone. smoke/install.sh has been there. Where it can't
+// The scenario in every test runner, on every Nest: run.js [--nest MAJOR]. With --nest they work on that Nest
+// alone. smoke/install.sh has been there. Where it can't
 // work, whatever this package does, the runner must say so of the package that is in the way: what UNSUPPORTED says is
 // shown, too. Prints one line for each, and a line of totals.
 
-const { spawn, execFileSync } = require('node:child_process');
+const { spawn } = require('node:child_process');
 const os = require('node:os');
 const path = require('node:path');
 const { parseArgs } = require('node:util');
@@ -60,19 +60,13 @@ const requires = (runner, program) => runner.modules === 'cjs' || program === 'l
 /** What fails before this package is asked for anything: `blame` is what the runner then says. */
 const UNSUPPORTED = [
   {
-    why: 'Jest requires an ES module, which Nest 12 is, on Node 24.9 and newer with --experimental-vm-modules alone',
-    holds: ({ runner, nest, node, program }) =>
+    why: 'Jest requires an ES module, which Nest 12 is, with --experimental-vm-modules alone',
+    holds: ({ runner, nest, program }) =>
       runner.command === jest &&
       requires(runner, program) &&
       nest === 12 &&
-      (node.number < 24.09 || runner.flags === undefined),
+      runner.flags === undefined,
     blame: /Must use import to load ES Module: \S+node_modules\/@nestjs\//,
-  },
-  {
-    why: "vitest's vm pools can't require what TypeORM 0.3 depends on",
-    holds: ({ runner, nest, node, program }) =>
-      runner.name.startsWith('vitest vm') && nest < 12 && node.number < 22 && program === 'compat',
-    blame: /node_modules\/async-function\/\S+ seems to be an ES Module/,
   },
   {
     why: "vitest's vm pools can't require an ES module, which Nest 12 is",
@@ -81,13 +75,6 @@ const UNSUPPORTED = [
     blame: /node_modules\/@nestjs\/\S+ seems to be an ES Module/,
   },
 ];
-
-/** A Node.js, and its version as a number that can be compared. */
-function describe(executable) {
-  const version = execFileSync(executable, ['--version'], { encoding: 'utf8' }).trim().slice(1);
-  const [major, minor] = version.split('.').map(Number);
-  return { executable, version, number: major + minor / 100 };
-}
 
 /** Runs a command to its end; what it said is returned. */
 function run(executable, args, { folder, flags }) {
@@ -107,10 +94,10 @@ function run(executable, args, { folder, flags }) {
 }
 
 /** Programs in one runner; null if all is as it should be, else what was said. */
-async function trouble({ runner, nest, node, programs, unsupported }) {
+async function trouble({ runner, nest, programs, unsupported }) {
   const folder = path.join(__dirname, '..', `nest-${nest}`, '.test');
   const files = programs.map((program) => `${program}.test.${runner.modules}`);
-  const { code, said } = await run(node.executable, runner.command(files, folder), {
+  const { code, said } = await run(process.execPath, runner.command(files, folder), {
     folder,
     flags: runner.flags,
   });
@@ -136,23 +123,16 @@ function cellsOf(cell) {
   ];
 }
 
-function title({ runner, nest, node, programs, unsupported }) {
+function title({ runner, nest, programs, unsupported }) {
   const flags = runner.flags === undefined ? '' : ` ${runner.flags}`;
   const loads = runner.modules === 'cjs' ? 'require' : 'import';
   const fails = unsupported === undefined ? '' : ` (fails: ${unsupported.why})`;
-  return `${runner.name}${flags}, ${loads}: ${programs.join(', ')} on Nest ${nest}, Node ${node.version}${fails}`;
+  return `${runner.name}${flags}, ${loads}: ${programs.join(', ')} on Nest ${nest}${fails}`;
 }
 
 async function main() {
-  const { values, positionals } = parseArgs({
-    options: { nest: { type: 'string' } },
-    allowPositionals: true,
-  });
-  const nodes = positionals.length > 0 ? positionals : [process.execPath];
-  const cells = nodes
-    .map(describe)
-    .flatMap((node) => NESTS.map((nest) => ({ node, nest })))
-    .flatMap((cell) => RUNNERS.map((runner) => ({ ...cell, runner })))
+  const { values } = parseArgs({ options: { nest: { type: 'string' } } });
+  const cells = NESTS.flatMap((nest) => RUNNERS.map((runner) => ({ nest, runner })))
     .filter(({ nest }) => values.nest === undefined || nest === Number(values.nest))
     .flatMap(cellsOf);
   let passed = 0;

@@ -1,5 +1,6 @@
 /** Our decorators beside other people's wrappers and proxies. `tests/application` does the same with the real packages. */
 import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
 import { once } from 'node:events';
 import { mock } from 'node:test';
 import { Inject, Injectable, Module } from '@nestjs/common';
@@ -18,7 +19,6 @@ import {
   WhileOwner,
 } from '@interrex/nestjs';
 import { LeaderCron } from '@interrex/nestjs/schedule';
-import { CronTime } from 'cron';
 import type { JobRun, Leadership } from 'interrex';
 import {
   bootWith,
@@ -311,6 +311,7 @@ describe('a @LeaderCron method', () => {
       @LeaderCron(YEARLY, { name: 'Work.work', timeZone: 'UTC', retry: false })
       async work() {}
     }
+    const { CronTime } = createRequire(require.resolve('@nestjs/schedule'))('cron'); // it has its own copy
     const getTimeout = mock.method(CronTime.prototype, 'getTimeout').mock;
     getTimeout.mockImplementationOnce(() => -1);
     const logger = new RecordingLogger();

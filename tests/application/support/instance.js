@@ -6,7 +6,7 @@ const { spawn } = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { PATH, ROOT } = require('./project.js');
+const { ROOT } = require('./project.js');
 
 // These only end a hang. On a loaded machine, three boots outlast the limit of the other Node.js tests.
 const LIMIT_MS = 120_000;
@@ -47,7 +47,7 @@ class Instance {
       cwd: project.folder,
       stdio: ['ignore', output, output],
       env: {
-        PATH,
+        PATH: process.env.PATH,
         NO_COLOR: '1',
         NODE_COMPILE_CACHE: path.join(project.folder, 'node_modules/.cache'),
         NODE_OPTIONS: `--require "${__dirname}/loopback.cjs"`,

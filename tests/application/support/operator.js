@@ -6,7 +6,6 @@ const { execFile } = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
 const { LIMIT_MS } = require('./instance.js');
-const { PATH } = require('./project.js');
 
 const PRINTED =
   /^(?<kind>[a-z-]+): (?<name>.*), since .*\n {2}(?<message>.*)\n {2}(?<remedy>.*)$/gm;
@@ -28,7 +27,7 @@ class Operator {
     const { project, logs } = this.#site;
     const { url, password } = this.service.redis;
     const env = {
-      PATH: `${project.folder}/node_modules/.bin:${PATH}`,
+      PATH: `${project.folder}/node_modules/.bin:${process.env.PATH}`,
       ...variables,
       ...(password && { INTERREX_URL: url }), // otherwise a remedy has to name the store itself
     };

@@ -11,13 +11,10 @@ const { promisify } = require('node:util');
 
 const LOCKED = path.join(__dirname, '..');
 const ROOT = path.join(LOCKED, '../..');
-// Nest's generator and nestjs-otel need a newer Node.js than Interrex does.
-const NODE_PACKAGE = `node-linux-${process.arch}`;
-const PATH = `${LOCKED}/node_modules/${NODE_PACKAGE}/bin:${process.env.PATH}`;
 
 /** Resolves with the output of a shell command, in which `args` are $1 and so on. */
 async function shell(cwd, command, ...args) {
-  const options = { cwd, env: { ...process.env, PATH, npm_config_offline: 'true' } };
+  const options = { cwd, env: { ...process.env, npm_config_offline: 'true' } };
   try {
     return (await promisify(execFile)('bash', ['-ec', command, 'bash', ...args], options)).stdout;
   } catch (error) {
@@ -74,4 +71,4 @@ class Project {
   }
 }
 
-module.exports = { PATH, Project, ROOT };
+module.exports = { Project, ROOT };

@@ -88,6 +88,8 @@ describe('the settings of a connection', () => {
     const { port, password } = server;
     const settings = { host: '127.0.0.1', port, password, db: 2, maxRetriesPerRequest: null };
     const client = new Redis({ ...settings, ...IDLE });
+    const listeners = () => client.eventNames().map((it) => [it, client.listeners(it)]);
+    const own = listeners();
     const { Queue } = load('bullmq-6').library;
     const queue = new Queue('work', { connection: settings });
     t.after(() => queue.close());
@@ -102,6 +104,6 @@ describe('the settings of a connection', () => {
     );
     await acquainted(...members);
     assert.equal(client.status, 'wait', 'it was not connected');
-    assert.deepEqual(client.eventNames(), []);
+    assert.deepEqual(listeners(), own);
   });
 });

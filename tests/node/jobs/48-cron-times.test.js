@@ -63,7 +63,7 @@ it('every() names the fix for what it refuses', () => {
 
 for (const [substitute, pattern] of [
   ['absent', /npm install cron/],
-  ['cron-2', /versions 3 and 4/],
+  ['cron-2', /versions 3 to 5/],
 ])
   it(`every() names the fix if cron is ${substitute}`, () => {
     const program = `const { prototype } = require('node:module'), load = prototype.require;

@@ -23,7 +23,7 @@ for (const field of [
   'noOverlap',
   'onMatch',
   'forkProcess',
-  'executing',
+  'inFlight',
 ]) {
   it(`a task without ${field} is refused`, (t) => {
     const { createTask } = cron;

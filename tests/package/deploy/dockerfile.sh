@@ -1,15 +1,15 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # root and work come from lib.sh
-# Runs a Dockerfile without a container engine: each stage is a chroot into a copy of a minimal Debian 12, and the image
-# `node` is that with this machine's Node.js. It knows the instructions that the manual uses, and refuses any other.
-bare=$root/build/bare-debian
+# Runs a Dockerfile without a container engine: each stage is a chroot into a copy of a minimal Debian 13. The images
+# `node` and `python` are that with this machine's runtime. It knows the instructions that the manual uses, and refuses any other.
+bare=$root/build/bare-trixie
 
 bare_debian() {
     [ ! -e "$bare/complete" ] || return 0
     "$root/scripts/bootstrap.sh" debootstrap || return
     rm -rf "$bare"
     # shellcheck disable=SC2016 # apt expands it
-    debootstrap --variant=minbase bookworm "$bare" "$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | head -n 1)" &&
+    debootstrap --variant=minbase trixie "$bare" "$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | head -n 1)" &&
         touch "$bare/complete"
 }
 
@@ -26,8 +26,11 @@ start_stage() { # start_stage IMAGE [AS NAME]
         NODE_EXTRA_CA_CERTS=/etc/mirrors.pem PIP_CERT=/etc/mirrors.pem "npm_config_registry=$(npm config get registry)")
     if index=${PIP_INDEX_URL:-$(pip config get global.index-url 2>/dev/null)}; then variables+=("PIP_INDEX_URL=$index"); fi
     case $1 in
-    debian:bookworm-slim) ;;
-    node:*-bookworm-slim)
+    python:*-slim-trixie)
+        prefix=$(realpath "$(python -c 'import sys; print(sys.base_prefix)')")
+        cp -a --parents "$prefix" "$stage/" && ln -s "$prefix/bin/python3" "$stage/usr/local/bin/"
+        ;;
+    node:*-trixie-slim)
         prefix=$(node -p 'path.resolve(process.execPath, "../..")')
         (cd "$prefix" && cp -rL --parents bin/node include/node lib/node_modules/npm "$stage/usr/local/") &&
             chmod +x "$stage/usr/local/lib/node_modules/npm/bin/npm-cli.js" &&

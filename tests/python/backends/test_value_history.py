@@ -74,7 +74,7 @@ class Cluster:
             begun, value = time.monotonic(), f"{name}{life}.{number}"
             try:
                 self.note(value, election.publish(value, timeout=1))
-            except (InterrexError, TimeoutError):
+            except InterrexError, TimeoutError:
                 continue  # perhaps it was published, perhaps not
             self.operations.append(Operation(False, value, begun, time.monotonic()))
 

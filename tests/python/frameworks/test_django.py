@@ -81,7 +81,7 @@ class Project:
 def runs(pid: str) -> bool:
     try:
         return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
-    except (FileNotFoundError, ProcessLookupError):  # the second: it ended during the read
+    except FileNotFoundError, ProcessLookupError:  # the second: it ended during the read
         return False
 
 

@@ -67,7 +67,7 @@ class Server:
         )
         self.observer = Election("web", url=url, candidate=False)
 
-    def __enter__(self) -> "Server":
+    def __enter__(self) -> Server:
         self.observer.start()
         return self
 

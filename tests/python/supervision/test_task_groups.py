@@ -1,4 +1,4 @@
-"""A TaskGroup's handled failure is no cancellation, although Python before 3.13 counts one."""
+"""A TaskGroup's handled failure is no cancellation."""
 
 import asyncio
 import contextlib

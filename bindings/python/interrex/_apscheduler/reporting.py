@@ -9,7 +9,6 @@ from typing import Any
 from apscheduler.util import iscoroutinefunction_partial
 
 from interrex._apscheduler.failed_runs import FailedRuns
-from interrex._common.task_groups import without_stale_cancellation
 from interrex._errors import InterrexError
 from interrex._jobs.ending import ending_of, watch_cancellation
 from interrex._member.life import Life
@@ -40,7 +39,7 @@ def reporting(
 
     async def awaited(*args: Any, **kwargs: Any) -> Any:
         with reported(watch_cancellation()):
-            return await without_stale_cancellation(func(*args, **kwargs))
+            return await func(*args, **kwargs)
 
     def called(*args: Any, **kwargs: Any) -> Any:
         with reported():

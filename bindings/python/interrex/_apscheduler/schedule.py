@@ -22,7 +22,7 @@ from interrex._apscheduler.recovery import Recovery
 from interrex._apscheduler.run import Run
 from interrex._apscheduler.runs import Runs
 from interrex._apscheduler.ticks import Ticks, has_schedule, schedule_of, to_ms
-from interrex._common.background import LOGGER, STARTS
+from interrex._common.background import LOGGER
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._jobs.once import Once, records
@@ -177,7 +177,7 @@ class Schedule:
         self._leaving = threading.Timer(_EXIT_WITHIN_S, self.withdraw_all)
         self._leaving.daemon = True
         with contextlib.suppress(RuntimeError):  # no thread starts while the interpreter exits
-            STARTS.start(self._leaving)
+            self._leaving.start()
 
     def _has_read(self) -> bool:
         reading = self._reading

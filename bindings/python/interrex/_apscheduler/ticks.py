@@ -49,7 +49,7 @@ def _describe(job: Any, *, is_at_start: bool) -> str:
         return text
     try:  # not by repr, which has addresses
         arguments = json.dumps([job.args, job.kwargs], default=lambda each: type(each).__name__)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return text
     return f"{text} {hashlib.sha256(arguments.encode()).hexdigest()[:8]}"
 

@@ -10,7 +10,6 @@ from interrex._calls.answering import BaseAborted, BaseCall, answering_failure, 
 from interrex._common import db_connections
 from interrex._common.background import log_failure_of
 from interrex._common.call_data import decode_value
-from interrex._common.task_groups import without_stale_cancellation
 from interrex._common.wrappers import awaited
 from interrex._member.handlers import Incoming
 from interrex._member.lead_aio import Leadership
@@ -66,7 +65,7 @@ async def _run(wait: Tasks, call: Incoming) -> None:
                 payload = decode_value("the payload", call.data)
                 try:
                     answer = handler.fn(payload, Call(wait, call, work.leadership))
-                    value = await without_stale_cancellation(awaited(answer))
+                    value = await awaited(answer)
                 except asyncio.CancelledError:
                     if task.cancelling():  # else the handler awaited something that was cancelled
                         call.release()

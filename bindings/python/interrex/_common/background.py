@@ -18,41 +18,9 @@ if TYPE_CHECKING:
 LOGGER = logging.getLogger("interrex")
 LOGGER.addFilter(mask_credentials)
 
-_EXIT_WITHIN_S = 0.5
-_START_WITHIN_S = 2.0
 _PAUSE_MIN_S = 0.05
 _PAUSE_MAX_S = 1.0
 _LOG_EVERY_S = 60.0
-
-
-class Starts:
-    """The threads that are being started. CPython 3.11.2 crashes if it ends during such a start."""
-
-    def __init__(self) -> None:
-        self.pending: set[threading.Event] = set()
-        self._is_exiting = False
-
-    def start(self, thread: threading.Thread) -> None:
-        done = threading.Event()
-        try:
-            self.pending.add(done)
-            if self._is_exiting and threading.current_thread() is not threading.main_thread():
-                done.set()
-                # The process usually ends meanwhile. If not, an exit handler may need the thread.
-                threading.Event().wait(_EXIT_WITHIN_S)
-            thread.start()
-        finally:
-            self.pending.discard(done)
-            done.set()
-
-    def prepare_exit(self) -> None:
-        """Wait for the starts under way, and delay further ones."""
-        self._is_exiting = True
-        for done in self.pending.copy():
-            done.wait(_START_WITHIN_S)
-
-
-STARTS = Starts()
 
 
 class Guard:
@@ -107,7 +75,7 @@ def spawn(name: str, target: Callable[..., None], *arguments: object) -> None:
         except Exception as error:
             log_unless_closed(f"the thread {name}", error)
 
-    STARTS.start(threading.Thread(target=run, name=name, daemon=True))
+    threading.Thread(target=run, name=name, daemon=True).start()
 
 
 def log_failure_of(task: asyncio.Task[None]) -> None:

@@ -21,7 +21,7 @@ def is_hook(hook: object) -> bool:
         return False
     try:
         signature = inspect.signature(hook, follow_wrapped=False)
-    except (TypeError, ValueError):  # some built-in functions have no signature
+    except TypeError, ValueError:  # some built-in functions have no signature
         return True
     try:
         signature.bind(None, None)
@@ -47,7 +47,7 @@ def _await_in_background(election: str, result: Awaitable[object]) -> None:
     async def finish() -> None:
         try:
             await result
-        except (Exception, asyncio.CancelledError):
+        except Exception, asyncio.CancelledError:
             if (task := asyncio.current_task()) and task.cancelling():
                 raise
             LOGGER.exception(_FAILED, election)

@@ -6,28 +6,19 @@ alone becomes a list. What comes in was written by others and need not be JSON.
 
 from __future__ import annotations
 
-import contextlib
 import json
-import sys
-import threading
-from collections.abc import Callable
-from typing import Never, TypeVar
+from typing import Never
 
 from interrex._types import Json
 
-T = TypeVar("T")
-
 DEPTH_MAX = 1000
 _TOO_DEEP = f"nested too deeply, and the limit is {DEPTH_MAX} levels"
-_RAISING_LIMIT = threading.RLock()
 
 
 def encode(what: str, value: Json) -> bytes:
     """Return the bytes of ``value``; a TypeError says what in it JSON can't carry."""
     try:
-        text = _with_room(
-            lambda: json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
-        )
+        text = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
         _check(value)
         return text.encode()
     except RecursionError as error:
@@ -43,22 +34,12 @@ def encode(what: str, value: Json) -> bytes:
 def decode(data: bytes) -> Json:
     """Return the value that ``data`` is the JSON of; a ValueError says why it is none."""
     try:
-        return _with_room(lambda: json.loads(data.decode(), parse_constant=_refuse_constant))
+        value: Json = json.loads(data.decode(), parse_constant=_refuse_constant)
+        if data.count(b"[") + data.count(b"{") > DEPTH_MAX:  # only then can it be too deep
+            _check(value)
     except RecursionError as error:
         raise ValueError(_TOO_DEEP) from error
-
-
-def _with_room(convert: Callable[[], T]) -> T:
-    """Convert DEPTH_MAX levels from any caller; Python 3.11 counts each as a call."""
-    with contextlib.suppress(RecursionError):
-        return convert()
-    with _RAISING_LIMIT:
-        limit = sys.getrecursionlimit()
-        sys.setrecursionlimit(limit + DEPTH_MAX + 10)
-        try:
-            return convert()
-        finally:
-            sys.setrecursionlimit(limit)
+    return value
 
 
 def _check(value: Json) -> None:

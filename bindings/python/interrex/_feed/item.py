@@ -40,7 +40,7 @@ def time_of(at: object) -> int | None:
     try:
         at = datetime.fromisoformat(at) if isinstance(at, str) else at
         at = at.timestamp() if isinstance(at, datetime) else at
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         return None
     return round(at * 1000) if isinstance(at, int | float) and 1e8 < at < 1e11 else None
 

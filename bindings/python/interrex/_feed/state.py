@@ -123,7 +123,7 @@ def now_ms() -> int:
 def position_in(value: dict[Any, Any]) -> str:
     try:
         return from_json(value.get("position"))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return ""
 
 

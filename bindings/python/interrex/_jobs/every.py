@@ -59,9 +59,9 @@ def check_unary(fn: Callable[..., object], method: str, argument: str) -> None:
     check_function(fn, method)
     try:
         signature = inspect.signature(fn, follow_wrapped=False)  # a decorator may add arguments
-    except (TypeError, ValueError):  # some built-in functions have none
+    except TypeError, ValueError:  # some built-in functions have none
         return
-    except (NameError, AttributeError):  # from Python 3.14, it evaluates lazy annotations
+    except NameError, AttributeError:  # it evaluates lazy annotations
         return
     try:
         signature.bind(None)

@@ -17,9 +17,8 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Any, TypeVar
 
-from interrex._common.background import LOGGER, STARTS, until_closed
+from interrex._common.background import LOGGER, until_closed
 from interrex._common.option_values import check_text, checked_number, with_value_errors
-from interrex._common.task_groups import without_stale_cancellation
 from interrex._errors import InterrexError
 from interrex._jobs.ending import Ending, ending_of, watch_cancellation
 from interrex._jobs.options import JobOptions
@@ -232,7 +231,7 @@ class Call(Work):
         is_cancelled = watch_cancellation()
         self._start()
         try:
-            value = await without_stale_cancellation(fn())
+            value = await fn()
         except BaseException as error:
             self._finish(error, is_cancelled=is_cancelled())
             raise
@@ -319,7 +318,7 @@ class Call(Work):
         # No daemon, or the exit might find the run still open and count it as a crash.
         thread = threading.Thread(target=end, name=f"interrex-job-{self._life.name}", daemon=False)
         with contextlib.suppress(RuntimeError):
-            STARTS.start(thread)
+            thread.start()
             self._ends_later = True
         return self._ends_later
 

@@ -8,8 +8,6 @@ import threading
 import weakref
 from collections.abc import Callable
 
-from interrex._common.background import STARTS
-
 START_WITHIN_S = 10.0
 
 _timers: weakref.WeakSet[threading.Timer] = weakref.WeakSet()
@@ -26,7 +24,7 @@ def remind(method: Callable[[], None]) -> threading.Timer:
     timer = threading.Timer(START_WITHIN_S, call)
     timer.name, timer.daemon = "interrex-reminder", True
     with contextlib.suppress(RuntimeError):  # a reminder is not worth a failure
-        STARTS.start(timer)
+        timer.start()
         _timers.add(timer)
     return timer
 

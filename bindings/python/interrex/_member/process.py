@@ -7,7 +7,6 @@ import os
 import weakref
 from typing import TYPE_CHECKING, Any, Protocol
 
-from interrex._common.background import STARTS
 from interrex._common.weak import those_alive
 from interrex._interrex import is_terminating
 from interrex._member import termination
@@ -89,11 +88,9 @@ def _end_all() -> None:
             lock.note_exit()
     for lives in together.values():
         close_or_drain(lives)
-    STARTS.prepare_exit()
 
 
 def _after_fork_in_child() -> None:
-    STARTS.pending.clear()
     termination.forget_all()
     for waiting in those_alive(_known):
         waiting.reset()

@@ -1,22 +1,12 @@
 /* The module `interrex._interrex`: multi-phase initialisation and nothing else. It keeps no state
  * of its own but the list in exit.c, so that loading it twice in a process harms nobody.
  *
- * The slots that came after 3.11 are filled in by the version that runs, because one abi3 binary
- * serves them all. Interpreters other than the main one are refused where Python lets us say so:
- * nothing tests them. The limited API has no critical sections, so what is built with it asks for
- * the global lock; what is built for a free-threaded Python has them, and does without. */
+ * Interpreters with a lock of their own are refused: nothing tests them. The limited API has no
+ * critical sections, so what is built with it asks for the global lock; what is built for a
+ * free-threaded Python has them, and does without. */
 #include "binding.h"
 #include "medium/registry.h"
 #include "os/clock.h"
-
-/* Numbers from <moduleobject.h> of 3.12 and 3.13, which the limited API of 3.11 hides. */
-enum { SLOT_MULTIPLE_INTERPRETERS = 3, SLOT_GIL = 4 };
-#define MULTIPLE_INTERPRETERS_NOT_SUPPORTED ((void *)0)
-#ifdef Py_GIL_DISABLED
-#define GIL_USE ((void *)1) /* none */
-#else
-#define GIL_USE ((void *)0)
-#endif
 
 static int add(PyObject *module, const char *name, PyObject *type)
 {
@@ -235,7 +225,14 @@ static PyMethodDef functions[] = {
     {NULL, NULL, 0, NULL},
 };
 
-static PyModuleDef_Slot slots[4];
+static PyModuleDef_Slot slots[] = {
+    {Py_mod_exec, (void *)execute},
+    {Py_mod_multiple_interpreters, Py_MOD_MULTIPLE_INTERPRETERS_NOT_SUPPORTED},
+#ifdef Py_GIL_DISABLED
+    {Py_mod_gil, Py_MOD_GIL_NOT_USED},
+#endif
+    {0, NULL},
+};
 
 static struct PyModuleDef definition = {
     PyModuleDef_HEAD_INIT,
@@ -248,15 +245,5 @@ static struct PyModuleDef definition = {
 
 PyMODINIT_FUNC PyInit__interrex(void)
 {
-    size_t used = 0;
-    slots[used++] = (PyModuleDef_Slot){Py_mod_exec, (void *)execute};
-    if (Py_Version >= 0x030C0000) {
-        slots[used++] =
-            (PyModuleDef_Slot){SLOT_MULTIPLE_INTERPRETERS, MULTIPLE_INTERPRETERS_NOT_SUPPORTED};
-    }
-    if (Py_Version >= 0x030D0000) {
-        slots[used++] = (PyModuleDef_Slot){SLOT_GIL, GIL_USE};
-    }
-    slots[used] = (PyModuleDef_Slot){0, NULL};
     return PyModuleDef_Init(&definition);
 }

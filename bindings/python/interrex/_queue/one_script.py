@@ -52,8 +52,8 @@ class Batch:
         words: list[Any] = []
         for lua, args in self._adds:
             words += (texts.index(lua) + 1, len(args), *args)
-        replies: list[Any]
-        replies, failed = await self._scripts[texts]([*keys, register], [*words, token])
+        answer: list[list[Any]] = await self._scripts[texts]([*keys, register], [*words, token])
+        replies, failed = answer
         if failed:
             from redis.exceptions import ResponseError
 

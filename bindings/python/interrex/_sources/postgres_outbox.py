@@ -72,7 +72,7 @@ def postgres_outbox(
     *,
     table: str,
     retention: float | str | None = None,
-) -> Callable[[Position | None], AsyncGenerator[dict[str, Any], None]]:
+) -> Callable[[Position | None], AsyncGenerator[dict[str, Any]]]:
     """Return a feed's source that follows an outbox table.
 
     Parameters
@@ -117,7 +117,7 @@ def postgres_outbox(
         end = rows[-1][0] if rows else coming["position"] + (coming["recipe"] if count else "")
         return _Page(rows, end, coming["isLast"] and len(rows) == count, now())
 
-    async def source(after: Position | None) -> AsyncGenerator[dict[str, Any], None]:
+    async def source(after: Position | None) -> AsyncGenerator[dict[str, Any]]:
         first = after
         ahead: asyncio.Task[_Page] | None = None  # the next page is read while this one is added
         try:

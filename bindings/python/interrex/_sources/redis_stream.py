@@ -27,7 +27,7 @@ class StreamEntry(NamedTuple):
 
 def redis_stream(
     redis: Any, to_jobs: ToJobs[StreamEntry], *, key: str
-) -> Callable[[Position | None], AsyncGenerator[FeedItem, None]]:
+) -> Callable[[Position | None], AsyncGenerator[FeedItem]]:
     """Return a source for ``feed_queue`` that follows a stream on Redis 7 or newer.
 
     It stops the feed if unread entries are gone or the stream was replaced.
@@ -51,7 +51,7 @@ def redis_stream(
         raise kind(f"key is {key!r:.60}: it must be the stream's key, as a str")
     check_to_jobs(to_jobs)
 
-    async def source(after: Position | None) -> AsyncGenerator[FeedItem, None]:
+    async def source(after: Position | None) -> AsyncGenerator[FeedItem]:
         start = parse(after)
         reader = StreamReader(redis, key)
         follower = StreamFollower(reader, after)

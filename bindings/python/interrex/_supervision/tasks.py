@@ -8,7 +8,6 @@ from typing import Generic, Protocol, TypeVar
 
 from interrex._common import db_connections
 from interrex._common.background import until_closed
-from interrex._common.task_groups import without_stale_cancellation
 from interrex._common.wrappers import name_of
 from interrex._member.lead_aio import Body, Leadership
 from interrex._member.tasks import Tasks
@@ -47,8 +46,8 @@ async def supervise(supervisor: Supervisor, handler: Handler[R]) -> tuple[R] | N
                 run = supervisor.begin()
                 try:
                     with db_connections.checked_async():
-                        result = await without_stale_cancellation(handler.call(run))
-                except (KeyboardInterrupt, SystemExit, GeneratorExit):
+                        result = await handler.call(run)
+                except KeyboardInterrupt, SystemExit, GeneratorExit:
                     supervisor.end(run, None, is_cancelled=True)
                     raise
                 except BaseException as error:

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Generic, Protocol, TypeVar
 
 from interrex._common import db_connections
-from interrex._common.background import STARTS, Guard
+from interrex._common.background import Guard
 from interrex._common.wrappers import name_of, report_unstarted
 from interrex._member.lead import Leadership
 from interrex._member.threads import Threads
@@ -102,7 +102,7 @@ class ThreadHost(ElectionHost[Threads], Generic[R]):
         timer = threading.Timer(max(seconds, 0.001), guard.run, (call,))
         timer.name, timer.daemon = f"interrex-supervisor-{self._wait.life.name}", True
         try:
-            STARTS.start(timer)
+            timer.start()
         except RuntimeError as error:
             raise _NoTimerError(*error.args) from error
         return timer.cancel

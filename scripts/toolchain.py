@@ -1,0 +1,48 @@
+"""Installs pinned tools from conda-forge, for scripts/bootstrap.sh: toolchain.py TOOL...
+
+Each tool gets a folder of its own in .toolchain/conda, and its programs appear in .toolchain/bin.
+"""
+
+import asyncio
+import shlex
+import shutil
+import sys
+from pathlib import Path
+
+import rattler  # type: ignore[import-not-found]  # only a machine that lacks a tool has it
+
+HOME = Path(__file__).resolve().parents[1] / ".toolchain"
+TOOLS = {  # the package, and its programs
+    "cmake": ("cmake 4.4.4", ["cmake", "ctest"]),
+    "gcc": (f"gxx_impl_{rattler.Subdir.current()} 16.2.0", ["gcc", "cc", "g++", "c++"]),
+    "node": ("nodejs 26.10.0", ["node", "npm", "npx"]),
+    "python": ("python 3.14.8 *_cp314", ["python3.14"]),
+}
+
+
+def expose(tool: str, prefix: Path, name: str) -> None:
+    path = HOME / "bin" / name
+    path.parent.mkdir(exist_ok=True)
+    path.unlink(missing_ok=True)
+    if tool == "gcc":  # it builds against Debian's headers and libraries, not conda-forge's
+        (compiler,) = prefix.glob(f"bin/*-conda-linux-gnu-{name}")
+        path.write_text(f'#!/bin/sh\nexec {shlex.quote(str(compiler))} --sysroot=/ "$@"\n')
+        path.chmod(0o755)
+    else:
+        path.symlink_to(prefix / "bin" / name)
+
+
+async def install(tool: str) -> None:
+    prefix = HOME / "conda" / tool
+    shutil.rmtree(prefix, ignore_errors=True)
+    package, programs = TOOLS[tool]
+    machine = rattler.VirtualPackage.detect()
+    records = await rattler.solve(["conda-forge"], [package], virtual_packages=machine)
+    wanted = [each for each in records if not each.name.normalized.startswith("sysroot_")]
+    await rattler.install(wanted, prefix, show_progress=False)
+    for name in programs:
+        expose(tool, prefix, name)
+
+
+for wanted_tool in sys.argv[1:]:
+    asyncio.run(install(wanted_tool))

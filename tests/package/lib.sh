@@ -59,6 +59,14 @@ project() {
     printf '{ "name": "%s", "private": true }\n' "$1" >"$work/$1/package.json"
 }
 
+# machine_programs FOLDER: links the system's programs there, with the compiler, Node.js and Python that the tests use.
+machine_programs() {
+    local name
+    ln -s /usr/bin/* "$1/"
+    for name in cc c++ gcc g++ node npm npx; do ln -sf "$(command -v "$name")" "$1/"; done
+    ln -sf "$(realpath "$(command -v python)")" "$1/python3"
+}
+
 # install_uv FOLDER: puts the program uv there.
 install_uv() {
     pip install --quiet --only-binary :all: --target "$work/uv-package" uv==0.13.8 && cp --remove-destination "$work/uv-package/bin/uv" "$1/"

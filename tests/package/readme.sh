@@ -13,11 +13,11 @@ inline() { grep -m 1 -oP "\`\K$1[^\`]*" "$root/README.md" || echo false; }
 pinned() { node -p "'$1@' + require('./tests/application/package.json').dependencies['$1']"; }
 block() { awk -v fence="\`\`\`$1" -v n="${2:-1}" '$0 == fence && ++seen == n { on = 1; next } /^```/ { on = 0 } on' "$root/README.md"; }
 
-ln -s /usr/bin/* "$work/bin/"
+machine_programs "$work/bin"
 rm -f "$work"/bin/{flock,nproc,sha256sum,realpath,install,stat,tac,timeout,cmake,ninja,ccache,cargo}
 launcher=()
 [ "$EUID" != 0 ] || launcher=("$(command -v setpriv)" --reuid=nobody --regid=nogroup --clear-groups)
-user() { # user FOLDER COMMAND: with the machine's Node.js, or else the one that `make packages` has fetched
+user() { # user FOLDER COMMAND
     (cd "$home/$1" && exec env -u INTERREX_ADDON -u PYTHONPATH HOME="$home" INTERREX_DIR="$home/elections" \
         PATH="$work/bin:$home/interrex/.toolchain/bin" "${launcher[@]}" bash -ec "$2")
 }

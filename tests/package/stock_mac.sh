@@ -7,17 +7,12 @@
 installer=$(command -v micromamba || command -v mamba || echo conda)
 claim 'Python 3.9.6' "$installer" create --yes --quiet --prefix "$work/python" --override-channels --channel conda-forge python=3.9.6
 mkdir "$work/bin"
-ln -s /usr/bin/* "$work/bin/"
+machine_programs "$work/bin"
 rm -f "$work"/bin/{flock,nproc,sha256sum,realpath,stat,tac,timeout,cmake,ninja,ccache,cargo,python*,pip*}
 ln -s "$work/python/bin/python3" "$work/bin/"
 ln -sf "${OLD_BASH:-$BASH}" "$work/bin/bash"
 clone interrex
 commit interrex
-for tool in node npm npx; do # their own folder may have the programs that were just removed
-    rm -f "$work/bin/$tool"
-    printf '#!/bin/sh\nexec %q "$@"\n' "$(command -v "$tool")" >"$work/bin/$tool"
-    chmod +x "$work/bin/$tool"
-done
 mac=(env -C "$work/interrex" PATH="$work/bin" BASH_COMPAT=32 CFLAGS=-O0 CXXFLAGS=-O0)
 echo "# $("${mac[@]}" bash --version | head -n 1)"
 

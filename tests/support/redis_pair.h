@@ -49,7 +49,7 @@ static inline long long stat_of(const char *name)
 {
     const char *text = strstr(redis_server_say(server, "INFO stats"), name);
     assert_non_null(text);
-    return atoll(text + strlen(name) + 1);
+    return strtoll(text + strlen(name) + 1, NULL, 10);
 }
 
 static inline long long output_bytes(void)

@@ -41,8 +41,8 @@ python_headers=$(python3 -c 'import sysconfig; print(sysconfig.get_path("include
 unpacked=$root/.toolchain/python-headers/usr/include # by scripts/bootstrap.sh
 if ! packs wheel; then
     python_headers=
-elif ! python -c 'import sys, sysconfig; sys.exit(sys.version_info < (3, 14) or sysconfig.get_config_var("Py_GIL_DISABLED") == 1)'; then
-    advise "No wheel was built: python3 is $(python --version), and the wheel needs CPython 3.14 or newer with the GIL." \
+elif ! python -c 'import sys, sysconfig; sys.exit(sys.version_info < (3, 15) or sysconfig.get_config_var("Py_GIL_DISABLED") == 1)'; then
+    advise "No wheel was built: python3 is $(python --version), and the wheel needs CPython 3.15 or newer with the GIL." \
         'Put one first in PATH, remove .venv, and run make packages again.'
     python_headers=
 elif [ -e "$python_headers/Python.h" ]; then

@@ -106,7 +106,7 @@ def virtual_environment() -> Path:
         return own[0]
     raise RefusedError(
         "the project has no virtual environment. Activate one, or run `python3 -m venv .venv` "
-        "in the project, with Python 3.14 or newer"
+        "in the project, with Python 3.15 or newer"
     )
 
 
@@ -118,7 +118,7 @@ def check_version(program: str, least: tuple[int, int], remedy: str) -> None:
 
 
 def check_python(python: str, remedy: str) -> None:
-    check_version(python, (3, 14), remedy)
+    check_version(python, (3, 15), remedy)
     headers = Path(output(python, "-c", "import sysconfig; print(sysconfig.get_path('include'))"))
     if not (headers / "Python.h").exists():
         raise RefusedError(

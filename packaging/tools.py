@@ -170,7 +170,7 @@ def with_poetry(job: Job) -> None:
 
 def check_uv() -> None:
     if python := output("uv", "python", "find"):  # otherwise uv downloads one, with its headers
-        remedy = "Run `uv python pin 3.14`, and raise requires-python in pyproject.toml"
+        remedy = "Run `uv python pin 3.15`, and raise requires-python in pyproject.toml"
         check_python(python, remedy)
 
 
@@ -184,7 +184,7 @@ def check_pip() -> None:
 
 def check_poetry() -> None:
     if python := output("poetry", "env", "info", "--executable"):  # otherwise it makes one
-        check_python(python, "Run `poetry env use python3.14`")
+        check_python(python, "Run `poetry env use python3.15`")
 
 
 NODE, PYTHON, SCRIPT = "package.json", "pyproject.toml", SET_FIELDS + " scripts.install={script}"

@@ -93,7 +93,8 @@ python_packages() {
     want=$(sha256sum <requirements-dev.txt)
     [ "$(cat "$stamp" 2>/dev/null)" = "$want" ] && return
     echo "bootstrap: Python packages into .venv"
-    .venv/bin/pip install --quiet --no-compile --require-hashes --only-binary :all: -r requirements-dev.txt
+    # ephem has no wheel for this Python.
+    .venv/bin/pip install --quiet --no-compile --require-hashes --only-binary :all: --no-binary ephem -r requirements-dev.txt
     echo "$want" >"$stamp"
 }
 
@@ -238,5 +239,6 @@ recent_tools
 npm_packages &
 started+=($!)
 scripts/third-party.sh
+wait "${started[0]}" # a Python package is compiled
 [ "$purpose" = demo ] || python_packages
-for job in "${started[@]}"; do wait "$job"; done
+wait "${started[1]}"

@@ -17,7 +17,7 @@ cp packaging/pyconfig.h "$work/python/"
 mapfile -t flags < <(sed -nE 's/^(all|own) +//p' core/flags.txt)
 mapfile -t sources < <(find core bindings/python -name '*.c')
 headers=${zig%/*}/lib
-flags+=(-fsyntax-only -Werror -Wunguarded-availability -Icore/include -Icore -I"$work" -DPy_LIMITED_API=0x030E0000
+flags+=(-fsyntax-only -Werror -Wunguarded-availability -Icore/include -Icore -I"$work" -DPy_LIMITED_API=0x030F0000
     -isystemthird_party{,/libev} -isystem "$work/python" -nostdinc -isystem "$headers/include")
 
 # `zig cc` has no -fsyntax-only, so its clang is given what `zig cc -v` shows.

@@ -16,7 +16,7 @@ TOOLS = {  # the package, and its programs
     "cmake": ("cmake ==4.4.4", ["cmake", "ctest"]),
     "gcc": (f"gxx_impl_{rattler.Subdir.current()} ==16.2.0", ["gcc", "cc", "g++", "c++"]),
     "node": ("nodejs ==26.10.0", ["node", "npm", "npx"]),
-    "python": ("python ==3.14.8 *_cp314", ["python3.14"]),
+    "python": ("python ==3.15.1 *_cp315", ["python3.15"]),
 }
 
 

@@ -6,8 +6,7 @@ set -euo pipefail
 # shellcheck source=env.sh
 . "$(dirname "${BASH_SOURCE[0]}")/env.sh"
 home=$root/.toolchain/windows
-packages=(nodejs=22.22.2=h80d1838_0 python=3.11.16=hb12b558_0_cpython
-    bzip2=1.0.8 libexpat=2.8.1 libffi=3.7.0 liblzma=5.8.3 libsqlite=3.53.4 libzlib=1.3.2 openssl=3.6.4 vc14_runtime=14.51.36247)
+packages=(nodejs=26.10.0 python=3.15.1)
 
 # Without the overrides, Wine offers to download .NET and a browser engine.
 export WINEPREFIX=$home/prefix WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe=' WINEDEBUG=${WINEDEBUG:--all}
@@ -26,7 +25,7 @@ set_up() {
     command -v wine >/dev/null || "$root/scripts/bootstrap.sh" wine wine64
     echo 'wine: Windows Node.js and CPython into .toolchain'
     rm -rf "$home/programs" "$WINEPREFIX"
-    CONDA_SUBDIR=win-64 "$installer" create --yes --quiet --no-deps --prefix "$home/programs" \
+    CONDA_SUBDIR=win-64 "$installer" create --yes --quiet --prefix "$home/programs" \
         --override-channels --channel conda-forge "${packages[@]}"
     wine wineboot --init
     wine winecfg -v win10 # Node.js refuses older versions

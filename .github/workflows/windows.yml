@@ -26,7 +26,7 @@ jobs:
           package-manager-cache: false
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.14'
+          python-version: '3.15'
       - run: tests/ports/native.sh install
       - run: python tests/windows/run --native build/native
       # The runner's image has PostgreSQL. Redis has no Windows build.

@@ -82,7 +82,7 @@ create() {
     case $manager in
     uv) python_project && uv init --name shop ;;
     pip) python_project && python -m venv .venv && printf '# no final newline' >requirements.txt ;;
-    poetry) python_project && poetry init --no-interaction --name shop --python '>=3.14' && poetry lock ;;
+    poetry) python_project && poetry init --no-interaction --name shop --python '>=3.15' && poetry lock ;;
     django) python_project && uv init --name shop && echo '{}' >package.json ;;
     *) node_project "$manager" ;;
     esac

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The Python package: the source archive builds by itself, the wheel serves every CPython from 3.14 on
+# The Python package: the source archive builds by itself, the wheel serves every CPython from 3.15 on
 # (abi3) and imports in an environment of its own.
 . "$(dirname "$0")/lib.sh"
 needs bindings/python/interrex/__init__.py 'bindings/python/interrex/*.so'
@@ -17,7 +17,7 @@ done
 claim 'a wheel builds from it' pip wheel --quiet --no-build-isolation --no-deps --wheel-dir "$work" \
     "$archive"
 wheel=$(find "$work" -name '*.whl')
-claim 'it is an abi3 wheel' bash -c '[[ "$1" == *-cp314-abi3-* ]]' - "$wheel"
+claim 'it is an abi3 wheel' bash -c '[[ "$1" == *-cp315-abi3-* ]]' - "$wheel"
 claim 'it carries types and licences, and no C' python - "$wheel" <<'PY'
 import sys
 import zipfile

@@ -14,7 +14,7 @@ commit checkout
 cd "$work/checkout" || exit 1
 for platform in linux-{x64,arm64}{,-musl} darwin-{x64,arm64} win32-x64; do
     mkdir -p "$work/prebuilds/$platform"
-    touch "$work/prebuilds/$platform"/interrex{,.exe,.node} "dist/interrex-$version-cp314-abi3-$platform.whl"
+    touch "$work/prebuilds/$platform"/interrex{,.exe,.node} "dist/interrex-$version-cp315-abi3-$platform.whl"
 done
 
 # No setting of the machine, and no identity of a workflow that runs this test, may reach npm.

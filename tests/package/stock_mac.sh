@@ -23,7 +23,7 @@ claim 'it leaves both npm archives and the source archive' test "$(find "$work/i
 claim 'and says why there is no wheel' grep 'No wheel was built: python3 is Python 3.9.6' "$work/output"
 
 "$work/bin/python3" -m venv "$work/old/.venv"
-refused 'a project on that Python is refused' 'is Python 3.9.6, and Interrex needs 3.14' "${mac[@]}" make add PROJECT=../old
+refused 'a project on that Python is refused' 'is Python 3.9.6, and Interrex needs 3.15' "${mac[@]}" make add PROJECT=../old
 python -m venv "$work/new/.venv"
 claim 'one with a newer Python gets Interrex' "${mac[@]}" make add PROJECT=../new
 claim 'and elects' "$work/new/.venv/bin/interrex" run --name mac --url memory: -- true

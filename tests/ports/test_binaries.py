@@ -37,7 +37,7 @@ every_mac = pytest.mark.parametrize("target", ["darwin-arm64", "darwin-x64"])
 def packed(target: str, part: str) -> bytes:
     windows = target.startswith("win32")
     command = "interrex.exe" if windows else "interrex"
-    (wheel_path,) = DIST.glob(f"interrex-*-cp314-abi3-{WHEELS[target]}.whl")
+    (wheel_path,) = DIST.glob(f"interrex-*-cp315-abi3-{WHEELS[target]}.whl")
     (tarball_path,) = DIST.glob(f"interrex-{target}-*.tgz")
     with zipfile.ZipFile(wheel_path) as wheel, tarfile.open(tarball_path) as tarball:
         if part == "extension":

@@ -89,7 +89,7 @@ def add(tmp_path):
         ({"package.json": "\ufeff{\r\n}\r\n", "pyproject.toml": "[tool.ruff]"}, "npm", "node"),
         ({**NEST, "pnpm-lock.yaml": ""}, "pnpm", "node nest"),
         ({"package.json": '{"packageManager": "pnpm@10.0.0"}', "yarn.lock": ""}, "pnpm", "node"),
-        ({**PROJECT, ".python-version": "3.14"}, "uv", "sdist"),
+        ({**PROJECT, ".python-version": "3.15"}, "uv", "sdist"),
         ({"pyproject.toml": '[build-system]\nbuild-backend = "uv_build"'}, "uv", "sdist"),
         ({**PROJECT, **PIP, "uv.lock": ""}, "uv", "sdist"),
         ({**PROJECT, **PIP}, "pip", "sdist"),

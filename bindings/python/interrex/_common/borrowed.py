@@ -14,7 +14,7 @@ _TESTED = {
     "Celery": "5.3 to 5.7",
     "Django": "4.2 to 6.0",
     "django-celery-beat": "2.9",
-    "Python": "3.14 and 3.15",
+    "Python": "3.15",
 }
 
 

@@ -15,9 +15,10 @@ from interrex.apscheduler import gate
 STEADY = {"profile": "steady", "heartbeat": 0.1, "links": "off"}
 
 WORKERS = """
-import os, signal, sys, time
+import os, signal, sys, time, warnings
 from interrex import Election, LockTaken
 
+warnings.simplefilter("ignore", DeprecationWarning)  # of a fork beside threads
 election = Election(sys.argv[1], url=sys.argv[2], candidate=False, timeout=600)
 reading, writing = os.pipe()
 

@@ -316,6 +316,28 @@ def test_greenlets_drain(ready):
     assert last_words(ready(code + within(THREADS, "election.run(work)"))) == "finished"
 
 
+def test_a_drain_may_close_the_election_as_a_greenlet_begins_to_wait(programs):
+    code = """
+        from gevent import monkey; monkey.patch_all(ssl=False)
+        import gevent
+        from interrex import Election, InterrexError
+
+        election = Election("closing", url="memory:", candidate=False)
+        election.start()
+        election._wait.until(bool, 0.2)
+
+        def wait():
+            try:
+                election._wait.until(bool)
+            except InterrexError as error:
+                print(error.code)
+
+        # Both run before the hub polls again.
+        gevent.joinall([gevent.spawn(wait), gevent.spawn(election._handle.close_if_idle)])
+    """
+    assert programs(code).finish() == "STOPPED"
+
+
 def test_handle_signals_turns_it_off(ready):
     code = within(THREADS, "election.run(stuck)")
     assert last_words(ready(code, {**ALONE, "handle_signals": "false"})) == ""

@@ -7,6 +7,7 @@ its workers, long after this package was imported. Without gevent nothing here d
 from __future__ import annotations
 
 import sys
+import weakref
 from typing import Any, Final
 
 _READ: Final = 1  # of the event loop's own flags
@@ -18,7 +19,17 @@ def _gevent() -> Any:
     return sys.modules["gevent"] if monkey and monkey.is_module_patched("threading") else None
 
 
-def wait_readable(descriptor: int, timeout: float) -> None:
+class Descriptor:
+    """A duplicate that stays open while it is in use. gevent aborts if it polls a closed one."""
+
+    def __init__(self, original: int) -> None:
+        import socket  # only gevent needs it, and has loaded it
+
+        self.number = socket.dup(original)  # on Windows it is a socket
+        weakref.finalize(self, socket.close, self.number).atexit = False
+
+
+def wait_readable(descriptor: Descriptor, timeout: float) -> None:
     """Let the other greenlets go on until it is readable, or ``timeout`` seconds have passed.
 
     Not by `gevent.select`: its time-out is an exception, which meets whatever the greenlet does
@@ -28,7 +39,7 @@ def wait_readable(descriptor: int, timeout: float) -> None:
 
     loop = _gevent().get_hub().loop
     woken = Event()
-    watchers = loop.io(descriptor, _READ), loop.timer(timeout)
+    watchers = loop.io(descriptor.number, _READ), loop.timer(timeout)
     try:
         for watcher in watchers:
             watcher.start(woken.set)

@@ -86,6 +86,7 @@ class Threads:
         self._sleepers: set[threading.Lock] = set()  # each is held until its thread may wake
         self._pumping = False  # somebody is taking events from the core
         self._sequence = 0  # of events applied
+        self._events: greenlets.Descriptor | None = None  # a drain may close the core's own
 
     def bind(self) -> None:
         """Refuse nothing: any thread may wait."""
@@ -257,7 +258,8 @@ class Threads:
         """Take an event into ``_taken``, and say whether one came in time."""
         handle = self.life.handle
         if left != 0.0 and greenlets.has_greenlets():
-            greenlets.wait_readable(handle.event_fd(), _look_up_after(left))
+            self._events = self._events or greenlets.Descriptor(handle.event_fd())
+            greenlets.wait_readable(self._events, _look_up_after(left))
             left = 0.0
         # `wake` cannot reach a thread inside the C module, so that one looks up as sleepers do.
         return handle.take(math.ceil(_look_up_after(left) * 1000), self._taken)

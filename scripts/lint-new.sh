@@ -72,7 +72,7 @@ check_clang_tidy() {
         dialect=(-xc -std=c23) options=()
         [ "$(language "$file")" = c ] || dialect=(-xc++ -std=c++23 -DNAPI_VERSION=8)
         # cmocka does not declare that a failed assertion ends the test, so the analyser walks on past assert_non_null.
-        ! is_test "$file" || options=('--checks=-clang-analyzer-core.NullDereference,-clang-analyzer-core.NonNullParamChecker')
+        ! is_test "$file" || options=("--checks=$(printf -- '-clang-analyzer-%s,' core.{NullDereference,NonNullParamChecker} unix.{Stream,StdCLibraryFunctions})")
         printf '%q ' clang-tidy-22 --quiet "${options[@]}" "$file" -- "${dialect[@]}" "${flags[@]}"
         printf '\0'
     done | huge_pages xargs -0 -n 1 -P "$(nproc)" bash -c

@@ -28,6 +28,7 @@ static hosted *start(const store_kind *real, const char *service, const char *sc
              "exec setpriv --pdeathsig=KILL python3 '%s/tests/support/hosted_redis.py' %d "
              "--service %s",
              INTERREX_SOURCE_DIR, redis_server_port(store->server), service);
+    /* NOLINTNEXTLINE(bugprone-command-processor): the test writes the command */
     store->proxy = popen(command, "re");
     assert_non_null(store->proxy);
     assert_non_null(fgets(line, sizeof line, store->proxy));

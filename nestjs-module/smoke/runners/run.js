@@ -68,12 +68,6 @@ const UNSUPPORTED = [
       runner.flags === undefined,
     blame: /Must use import to load ES Module: \S+node_modules\/@nestjs\//,
   },
-  {
-    why: "vitest's vm pools can't require an ES module, which Nest 12 is",
-    holds: ({ runner, nest, program }) =>
-      runner.name.startsWith('vitest vm') && nest === 12 && requires(runner, program),
-    blame: /node_modules\/@nestjs\/\S+ seems to be an ES Module/,
-  },
 ];
 
 /** Runs a command to its end; what it said is returned. */

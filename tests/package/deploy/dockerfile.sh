@@ -8,8 +8,9 @@ bare_debian() {
     [ ! -e "$bare/complete" ] || return 0
     "$root/scripts/bootstrap.sh" debootstrap || return
     rm -rf "$bare"
+    # Node.js needs libatomic.
     # shellcheck disable=SC2016 # apt expands it
-    debootstrap --variant=minbase trixie "$bare" "$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | head -n 1)" &&
+    debootstrap --variant=minbase --include=libatomic1 trixie "$bare" "$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | head -n 1)" &&
         touch "$bare/complete"
 }
 
@@ -28,7 +29,7 @@ start_stage() { # start_stage IMAGE [AS NAME]
     case $1 in
     python:*-slim-trixie)
         prefix=$(realpath "$(python -c 'import sys; print(sys.base_prefix)')")
-        cp -a --parents "$prefix" "$stage/" && ln -s "$prefix/bin/python3" "$stage/usr/local/bin/"
+        mkdir -p "$stage$prefix" && cp -a "$prefix/." "$stage$prefix" && ln -s "$prefix/bin/python3" "$stage/usr/local/bin/"
         ;;
     node:*-trixie-slim)
         prefix=$(node -p 'path.resolve(process.execPath, "../..")')

@@ -20,6 +20,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 )
 
 const ticksPerBeat, beatsPerTimeout = 5, 5
@@ -41,8 +42,8 @@ func now() int64 {
 func receive(socket *net.UDPConn, node raft.Node) {
 	packet := make([]byte, 65536)
 	for {
-		var message raftpb.Message
-		if message.Unmarshal(packet[:must(socket.Read(packet))]) == nil {
+		message := new(raftpb.Message)
+		if proto.Unmarshal(packet[:must(socket.Read(packet))], message) == nil {
 			node.Step(context.Background(), message)
 		}
 	}
@@ -52,12 +53,12 @@ func main() {
 	heartbeat := time.Duration(must(strconv.Atoi(os.Args[1]))) * time.Millisecond
 	self, addresses := os.Args[2], os.Args[3:]
 	socket := must(net.ListenUDP("udp", must(net.ResolveUDPAddr("udp", self))))
-	first := raftpb.SnapshotMetadata{Index: 1, Term: 1}
+	first := &raftpb.SnapshotMetadata{Index: new(uint64(1)), Term: new(uint64(1)), ConfState: &raftpb.ConfState{}}
 	for i := range addresses {
 		first.ConfState.Voters = append(first.ConfState.Voters, uint64(i+1))
 	}
 	storage := raft.NewMemoryStorage()
-	storage.ApplySnapshot(raftpb.Snapshot{Metadata: first})
+	storage.ApplySnapshot(&raftpb.Snapshot{Metadata: first})
 	node := raft.RestartNode(&raft.Config{
 		ID:              uint64(slices.Index(addresses, self) + 1),
 		HeartbeatTick:   ticksPerBeat,
@@ -87,8 +88,8 @@ func main() {
 			}
 			storage.Append(ready.Entries)
 			for _, message := range ready.Messages {
-				to := netip.MustParseAddrPort(addresses[message.To-1])
-				socket.WriteToUDPAddrPort(must(message.Marshal()), to)
+				to := netip.MustParseAddrPort(addresses[message.GetTo()-1])
+				socket.WriteToUDPAddrPort(must(proto.Marshal(message)), to)
 			}
 			node.Advance()
 		}

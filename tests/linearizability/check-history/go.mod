@@ -1,5 +1,5 @@
 module interrex.test/check-history
 
-go 1.24.0
+go 1.27.0
 
 require github.com/anishathalye/porcupine v1.3.1

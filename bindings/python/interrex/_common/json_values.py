@@ -7,19 +7,20 @@ alone becomes a list. What comes in was written by others and need not be JSON.
 from __future__ import annotations
 
 import json
-from typing import Never
+from typing import Any, Never
 
 from interrex._types import Json
 
 DEPTH_MAX = 1000
 _TOO_DEEP = f"nested too deeply, and the limit is {DEPTH_MAX} levels"
+_CONTAINERS = (dict, list, tuple)
 
 
 def encode(what: str, value: Json) -> bytes:
     """Return the bytes of ``value``; a TypeError says what in it JSON can't carry."""
     try:
         text = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
-        _check(value)
+        _check_keys(value)
         return text.encode()
     except RecursionError as error:
         raise TypeError(f"{what}: cannot be serialized as JSON: it is {_TOO_DEEP}") from error
@@ -36,26 +37,36 @@ def decode(data: bytes) -> Json:
     try:
         value: Json = json.loads(data.decode(), parse_constant=_refuse_constant)
         if data.count(b"[") + data.count(b"{") > DEPTH_MAX:  # only then can it be too deep
-            _check(value)
+            _containers(value)
     except RecursionError as error:
         raise ValueError(_TOO_DEEP) from error
     return value
 
 
-def _check(value: Json) -> None:
-    """Refuse deep nesting, and keys that `json` would change: 1 into "1", None into "null"."""
-    ahead = [(value, 1)]
-    while ahead:
-        value, depth = ahead.pop()
-        if depth > DEPTH_MAX and isinstance(value, dict | list | tuple):
-            raise RecursionError
-        if isinstance(value, dict):
-            for key in value:
+def _containers(value: Json) -> list[Any]:
+    """Return every dict, list and tuple in ``value``; a RecursionError says that it is too deep."""
+    found: list[Any] = []
+    level: list[Any] = [value] if isinstance(value, _CONTAINERS) else []
+    for _ in range(DEPTH_MAX + 1):
+        if not level:
+            return found
+        found += level
+        level = [
+            item
+            for each in level
+            for item in (each.values() if isinstance(each, dict) else each)
+            if isinstance(item, _CONTAINERS)
+        ]
+    raise RecursionError
+
+
+def _check_keys(value: Json) -> None:
+    """Refuse keys that `json` would change: 1 into "1", None into "null"."""
+    for each in _containers(value):
+        if isinstance(each, dict):
+            for key in each:
                 if not isinstance(key, str):
                     raise TypeError(f"the key {key!r} is not a str")
-            ahead.extend((item, depth + 1) for item in value.values())
-        elif isinstance(value, list | tuple):
-            ahead.extend((item, depth + 1) for item in value)
 
 
 def _refuse_constant(word: str) -> Never:

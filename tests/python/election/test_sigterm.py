@@ -338,6 +338,30 @@ def test_a_drain_may_close_the_election_as_a_greenlet_begins_to_wait(programs):
     assert programs(code).finish() == "STOPPED"
 
 
+def test_a_drain_may_close_the_election_as_its_descriptor_is_duplicated(programs):
+    code = """
+        from gevent import monkey; monkey.patch_all(ssl=False)
+        import socket
+        from interrex import Election, InterrexError
+
+        election = Election("closing", url="memory:", candidate=False)
+        election.start()
+        election._wait._events = None  # as if start() had found its events without a wait
+        dup = socket.dup
+
+        def dup_after_drain(descriptor):
+            assert election._handle.close_if_idle()
+            return dup(descriptor)
+
+        socket.dup = dup_after_drain
+        try:
+            election._wait.until(bool)
+        except InterrexError as error:
+            print(error.code)
+    """
+    assert programs(code).finish() == "STOPPED"
+
+
 def test_handle_signals_turns_it_off(ready):
     code = within(THREADS, "election.run(stuck)")
     assert last_words(ready(code, {**ALONE, "handle_signals": "false"})) == ""

@@ -258,7 +258,11 @@ class Threads:
         """Take an event into ``_taken``, and say whether one came in time."""
         handle = self.life.handle
         if left != 0.0 and greenlets.has_greenlets():
-            self._events = self._events or greenlets.Descriptor(handle.event_fd())
+            try:
+                self._events = self._events or greenlets.Descriptor(handle.event_fd())
+            except OSError:
+                handle.event_fd()  # raises STOPPED if a drain has just closed the descriptor
+                raise
             greenlets.wait_readable(self._events, _look_up_after(left))
             left = 0.0
         # `wake` cannot reach a thread inside the C module, so that one looks up as sleepers do.

@@ -200,8 +200,10 @@ it('replaces the process of an abandoned background task that has noOverlap', as
   task.on('execution:started', () => children.push(task.forkProcess));
   await task.start();
   await until(() => children[0], 'the run');
+  fs.writeFileSync(file, 'export const task = () => {};');
   await election.abortJob('job');
   await until(() => children[1] && children[0].signalCode, 'a run in the next process');
+  await until(() => !task.isExecuting(), 'node-cron to forget the abandoned run');
 });
 
 it('names the tick of a manual run that is aborted', async (t) => {

@@ -12,7 +12,7 @@ from interrex._errors import InterrexError
 _TESTED = {
     "APScheduler": "3.10 to 3.11",
     "Celery": "5.3 to 5.7",
-    "Django": "4.2 to 6.0",
+    "Django": "5.2 to 6.1",
     "django-celery-beat": "2.9",
     "Python": "3.15",
 }

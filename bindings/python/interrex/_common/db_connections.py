@@ -86,10 +86,7 @@ def _open_here() -> list[Any]:
     handler = _handler()
     if handler is None:
         return []
-    try:
-        known = handler.all(initialized_only=True)
-    except TypeError:  # before Django 4.1
-        known = handler.all()
+    known = handler.all(initialized_only=True)
     return [each for each in known if getattr(each, "connection", None) is not None]
 
 

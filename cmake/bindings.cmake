@@ -30,6 +30,8 @@ if(INTERREX_NODE_HEADERS)
   if(NOT APPLE) # where a library's own symbols come first anyway
     target_link_options(interrex_node PRIVATE LINKER:--exclude-libs,ALL LINKER:-Bsymbolic)
   endif()
+  include(cmake/cxx_runtime.cmake)
+  interrex_link_cxx_runtime(interrex_node)
 endif()
 
 if(INTERREX_PYTHON_HEADERS)

@@ -59,6 +59,8 @@ target_compile_options(interrex PRIVATE ${flags_all} -fexceptions)
 target_compile_definitions(interrex PRIVATE NAPI_VERSION=8 NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS)
 target_include_directories(interrex SYSTEM PRIVATE "${root}/third_party/node-addon-api"
                                                    "${NODE_HEADERS}")
+include("${root}/cmake/cxx_runtime.cmake")
+interrex_link_cxx_runtime(interrex)
 
 file(GLOB extension_sources CONFIGURE_DEPENDS "${root}/bindings/python/interrex/_native/*.c")
 function(python_extension name folder suffix headers)

@@ -29,6 +29,7 @@ refuses() { # refuses DESCRIPTION WORDS [NAME=VALUE]
 loads 'the addon that came with the package' "$prebuilt"
 loads 'under the permission model, where Node.js may read the application alone' "$prebuilt" \
     "NODE_OPTIONS=--permission --allow-addons --allow-fs-read=$work/* --no-warnings"
+claim "it needs no libstdc++, which may be older than its compiler's" bash -c 'readelf -d "$0" | grep NEEDED >needed && ! grep stdc++ needed' "$prebuilt"
 cp "$prebuilt" other.node
 loads 'the one that INTERREX_ADDON names' "$work/other.node" INTERREX_ADDON=other.node
 refuses 'one that is not there' 'INTERREX_ADDON names this file: correct it, or unset it' INTERREX_ADDON=gone.node

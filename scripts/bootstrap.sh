@@ -20,20 +20,12 @@ mkdir -p .toolchain
 exec 9>.toolchain/lock
 if command -v flock >/dev/null; then flock 9; fi
 
-knows_standard() { "$1" -x "$2" "-std=${2}23" -fsyntax-only /dev/null 2>/dev/null; } # COMPILER LANGUAGE
-refuse_compiler() {
-    echo "bootstrap: $1 is missing or does not know $2: put GCC 16 or a current Clang first in PATH" >&2
-    exit 1
-}
-
 # ---- Debian packages -------------------------------------------------------------------------
 
 debian=(gcc g++ make ninja-build ccache redis-server)
 tools=(gcc g++ ninja python3 redis-server)
-if [ "$purpose" = packages ]; then # the packages must not depend on a compiler's libraries in this checkout
+if [ "$purpose" = packages ]; then
     debian=(make "$@") tools=(python3)
-    knows_standard cc c || refuse_compiler cc C23
-    ! packs node || knows_standard c++ c++ || refuse_compiler c++ C++23
     command -v python3 >/dev/null || debian+=(python3)
 elif [ "$purpose" = tests ]; then
     debian+=(pkg-config libcmocka-dev postgresql libpq-dev libssl-dev openssl pgbouncer mariadb-server-core

@@ -7,6 +7,7 @@ import asyncio
 import shlex
 import shutil
 import sys
+from datetime import UTC, datetime
 from pathlib import Path
 
 import rattler  # type: ignore[import-not-found]  # only a machine that lacks a tool has it
@@ -18,6 +19,8 @@ TOOLS = {  # the package, and its programs
     "node": ("nodejs ==26.10.0", ["node", "npm", "npx"]),
     "python": ("python ==3.15.1 *_cp315", ["python3.15"]),
 }
+# Pins their dependencies, on every processor. Each download is checked against the channel's hash.
+PUBLISHED_BEFORE = datetime(2027, 1, 8, tzinfo=UTC)
 
 
 def expose(tool: str, prefix: Path, name: str) -> None:
@@ -37,7 +40,9 @@ async def install(tool: str) -> None:
     shutil.rmtree(prefix, ignore_errors=True)
     package, programs = TOOLS[tool]
     machine = rattler.VirtualPackage.detect()
-    records = await rattler.solve(["conda-forge"], [package], virtual_packages=machine)
+    records = await rattler.solve(
+        ["conda-forge"], [package], virtual_packages=machine, exclude_newer=PUBLISHED_BEFORE
+    )
     wanted = [each for each in records if not each.name.normalized.startswith("sysroot_")]
     await rattler.install(wanted, prefix, show_progress=False)
     for name in programs:

@@ -5,7 +5,8 @@ import signal
 import textwrap
 
 import pytest
-from conftest import eventually
+import redis
+from conftest import LIMIT, eventually
 from namespaces import as_process_1
 
 from interrex import ConfigError, Election
@@ -247,6 +248,36 @@ def test_work_that_outlasts_the_drain_limit_is_handed_over(ready, shared):
     with Election(**shared) as standby:
         assert last_words(program) == "draining"
         eventually(standby.is_leader)
+
+
+def test_a_run_that_outlasts_the_drain_limit_is_repeated_at_once(ready, shared):
+    code = "election.every('job', 1, lambda run: stuck(run.leadership), retry=True); input()"
+    program = ready(within(THREADS, code), shared | {"drain_limit": 0.2})
+    attempts = []
+    with Election(**shared) as standby:
+        standby.every("job", 1, lambda run: attempts.append(run.attempt), retry=True)
+        assert last_words(program) == "draining"
+        eventually(lambda: attempts)
+    assert attempts[0] == 2
+
+
+def test_a_lock_that_outlasts_the_drain_limit_is_released_after_the_last_step(ready, shared):
+    code = """
+        import redis
+        steps = redis.Redis.from_url(options["url"])
+        with election.lock("key"):
+            print("ready")
+            while True:
+                steps.incr(options["name"])
+    """
+    program = ready(within(THREADS, code), shared | {"drain_limit": 0.2})
+    with Election(**shared) as other, redis.Redis.from_url(shared["url"]) as steps:
+        program.signal(signal.SIGTERM)
+        with other.lock("key", LIMIT) as lock:
+            assert lock
+            taken_at = int(steps.get(shared["name"]))
+            program.finish(KILLED)
+            assert int(steps.get(shared["name"])) <= taken_at + 1  # one may have been on its way
 
 
 def test_a_second_signal_ends_the_drain(ready):

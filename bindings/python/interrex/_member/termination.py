@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from interrex._member.life import Life
 
 _POLL_S = 0.005
+_ABORT_S = 0.4  # for aborted work to end, of the second that remains after the drain limit
 _REPORT_S = 0.05  # the failure of work is logged just after the work has ended
 
 _limits: dict[weakref.ref[Life], float] = {}  # the drain limits of the running elections
@@ -102,11 +103,13 @@ def _flush() -> None:
 
 
 def _drain() -> None:
-    """Work that outlasts its limit keeps this waiting, while the core releases its leadership."""
-    while [life for life in _running() if not _is_drained(life)]:
+    """Wait for the work, and leave the locks of what outlasts its limit to the extension."""
+    deadline = _interrex.now() + (_longest_limit() or 0.0) + _ABORT_S
+    while [life for life in _running() if not _is_drained(life)] and _interrex.now() < deadline:
         _flush()
         threading.Event().wait(_POLL_S)
     for life in _running():
-        life.handle.close_if_idle()  # waits for the last releases
+        if not life.handle.close_if_idle():  # waits for the last releases
+            life.handle.close_after_exit()
     threading.Event().wait(_REPORT_S)
     _flush()

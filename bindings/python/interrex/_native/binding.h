@@ -132,6 +132,9 @@ void irx__py_shut(irx__py_handle *self);
 /* The part of that which needs no interpreter, for an election that was taken out of `self`. */
 void irx__py_close_after_waits(irx__py_handle *self, irx_election *election);
 
+/* Closes the handles of `close_after_exit`. No Python code may run during or after it. */
+void irx__py_close_deferred(void);
+
 /* Sets the exception that interrex._errors has for an error, or for a code; `text` may be null.
  * Always returns null. */
 PyObject *irx__py_raise_error(const irx_error *error);

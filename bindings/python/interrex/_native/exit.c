@@ -1,13 +1,13 @@
 /* How a handle ends with the interpreter. Daemon threads run during all exit handlers, so a handle
- * with work is closed only after the interpreter has been finalized. No Python code runs by then,
- * and `close_all` must not call the Python API. */
+ * with work is closed only after the interpreter has been finalized, or at the end of a drain. No
+ * Python code runs by then, and `irx__py_close_deferred` must not call the Python API. */
 #include "binding.h"
 #include "runtime/close.h"
 
 /* Each has a reference that is never given back, so that finalization does not free it. */
 static irx__py_handle *_Atomic deferred;
 
-static void close_all(void)
+void irx__py_close_deferred(void)
 {
     for (irx__py_handle *self = atomic_exchange(&deferred, NULL); self;
          self = self->next_deferred) {
@@ -52,7 +52,7 @@ PyObject *irx__py_close_after_exit(PyObject *object, PyObject *unused)
         self->next_deferred = atomic_exchange(&deferred, self);
         /* Python has room for 32 such functions. Without room, the exit counts as a crash. */
         if (!self->next_deferred) {
-            (void)Py_AtExit(close_all);
+            (void)Py_AtExit(irx__py_close_deferred);
         }
     }
     return Py_NewRef(Py_None);

@@ -10,14 +10,16 @@ static PyObject *_Atomic drain_function;
 
 static void call_drain(void)
 {
-    const PyGILState_STATE state = PyGILState_Ensure();
+    (void)PyGILState_Ensure(); /* for good, so that no work goes on after its lock is released */
     PyObject *drain = atomic_load(&drain_function);
     PyObject *result = PyObject_CallNoArgs(drain);
     if (!result) {
         PyErr_WriteUnraisable(drain);
     }
     Py_XDECREF(result);
-    PyGILState_Release(state);
+#ifndef Py_GIL_DISABLED
+    irx__py_close_deferred();
+#endif
     irx__termination_end();
 }
 

@@ -2,8 +2,11 @@
 
 import signal
 
-from conftest import LIMIT
+import pytest
+from conftest import LIMIT, eventually
 from election import test_interrupt
+
+from interrex import Election
 
 PATCHED = """
     from gevent import monkey; monkey.patch_all()
@@ -114,3 +117,70 @@ BRIEF_WAITS = """
 def test_a_wait_below_a_millisecond_gives_no_warning(programs, name):
     """libuv, gevent's loop on Windows, warns of such timers. Any wait can have that little left."""
     assert programs(PATCHED + BRIEF_WAITS, name).finish() == "stopped"
+
+
+SIGNALLED = """
+    import logging, signal, sys, threading
+    from interrex import Election
+
+    url, name, number = sys.argv[1:]
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+    numbers = [int(number)]
+
+    def signalled(*_):
+        '''Python runs the signal's handler in the calling greenlet.'''
+        if numbers and threading.current_thread() is not threading.main_thread():
+            signal.raise_signal(numbers.pop())
+
+    def fails(run):
+        raise ValueError
+
+    logging.getLogger("interrex").addHandler(logging.NullHandler())
+    options = {"profile": "steady", "links": "off", "timeout": 600, "on_error": lambda *_: hook()}
+    hook = bool
+    try:
+        with Election(name, url=url, **options) as election:
+            while not election.is_leader():
+                threading.Event().wait(0.01)
+            {statement}
+            while True:
+                threading.Event().wait(60)
+    except (KeyboardInterrupt, SystemExit) as error:
+        print(type(error).__name__, election.role)
+"""
+IN_OUR_GREENLETS = {
+    "job": "election.every('job', 0.05, signalled, retry=True)",
+    "poll": "election.poll('poll', 0.05, signalled)",
+    "handler": "election.handle('call', signalled); election.ask('call')",
+    "on_error": "hook = signalled; election.every('job', 0.05, fails, retry=False)",
+    "scheduler": "election.every('job', 0.05, bool, retry=True); "
+    "agenda = election._periods._agenda; step = agenda.step; "
+    "agenda.step = lambda: signalled() or step()",
+}
+
+
+@pytest.mark.parametrize("where", IN_OUR_GREENLETS)
+def test_what_a_signal_handler_raises_in_our_greenlets_reaches_the_main_one(programs, name, where):
+    code = PATCHED + SIGNALLED.replace("{statement}", IN_OUR_GREENLETS[where])
+    exits = programs(code, "memory:", name, str(signal.SIGTERM.value))
+    interrupts = programs(code, "memory:", name, str(signal.SIGINT.value))
+    assert exits.line() == "SystemExit stopped"
+    assert interrupts.line() == "KeyboardInterrupt stopped"
+
+
+def test_a_run_that_a_signal_handler_ends_is_repeated(programs, shared_redis, name):
+    job = "election.every('job', 1, lambda run: print(run.tick) or signalled(), retry=True)"
+    code = PATCHED + SIGNALLED.replace("{statement}", job)
+    program = programs(code, shared_redis.url, name, str(signal.SIGTERM.value))
+    tick = int(program.line())
+    assert program.finish() == "SystemExit stopped"
+    ticks = []
+    with Election(name, url=shared_redis.url, profile="steady", timeout=600) as successor:
+        successor.every("job", 1, lambda run: ticks.append(run.tick), retry=True)
+        eventually(lambda: tick in ticks)
+
+
+def test_an_exit_of_the_job_itself_only_fails_its_run(programs, name):
+    job = "election.every('job', 0.05, lambda run: print('runs') or sys.exit(1), retry=False)"
+    program = programs(PATCHED + SIGNALLED.replace("{statement}", job), "memory:", name, "0")
+    assert [program.line() for _ in range(3)] == ["runs"] * 3

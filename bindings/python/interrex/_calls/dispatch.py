@@ -10,11 +10,10 @@ import contextvars
 import weakref
 
 from interrex._calls.answering import BaseAborted, BaseCall, answering_failure, may_start, succeed
-from interrex._common import db_connections, greenlets
+from interrex._common import db_connections
 from interrex._common.background import LOGGER, Guard, spawn
 from interrex._common.call_data import decode_value
 from interrex._common.wrappers import finished
-from interrex._errors import InterrexError
 from interrex._member.handlers import Incoming
 from interrex._member.lead import Leadership
 from interrex._member.threads import Threads
@@ -51,17 +50,8 @@ def serve(wait: Threads) -> None:
 
 
 def _dispatch_all(reference: weakref.ref[Threads]) -> None:
-    while True:
-        try:
-            while _dispatch_next(reference()):
-                pass
-            return
-        except (KeyboardInterrupt, SystemExit) as error:  # gevent runs signal handlers anywhere
-            greenlets.raise_in_main(error)
-        except Exception as error:
-            if isinstance(error, InterrexError) or not greenlets.has_greenlets():
-                raise
-            greenlets.raise_in_main(error)
+    while _dispatch_next(reference()):
+        pass
 
 
 def _dispatch_next(wait: Threads | None) -> bool:

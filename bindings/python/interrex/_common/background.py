@@ -8,7 +8,9 @@ import threading
 from collections.abc import Awaitable, Callable, Iterator
 from typing import TYPE_CHECKING
 
+from interrex._common import greenlets
 from interrex._common.error_report import mask_credentials
+from interrex._common.signals import is_from_signal
 from interrex._errors import InterrexError
 from interrex._interrex import now
 
@@ -45,9 +47,13 @@ class Guard:
             try:
                 loop(*arguments)
                 return
-            except Exception as error:
+            except BaseException as error:
                 if _is_closed(error):
                     return
+                if pass_on_signal(error):
+                    continue
+                if not isinstance(error, Exception):
+                    raise
                 pause = self.failed(error)
             threading.Event().wait(pause)
 
@@ -72,7 +78,11 @@ def spawn(name: str, target: Callable[..., None], *arguments: object) -> None:
     def run() -> None:
         try:
             target(*arguments)
-        except Exception as error:
+        except BaseException as error:
+            if pass_on_signal(error):
+                return
+            if not isinstance(error, Exception):
+                raise
             log_unless_closed(f"the thread {name}", error)
 
     threading.Thread(target=run, name=name, daemon=True).start()
@@ -87,6 +97,17 @@ def log_failure_of(task: asyncio.Task[None]) -> None:
 def is_in_own_thread() -> bool:
     """Whether the library has started the calling thread."""
     return threading.current_thread().name.startswith("interrex-")
+
+
+def pass_on_signal(error: BaseException) -> bool:
+    """Raise in the main greenlet what a signal handler raised in one of ours, and say if it did.
+
+    gevent runs a handler in whichever greenlet is running. Without this, the process would go on.
+    """
+    is_misplaced = greenlets.has_greenlets() and is_in_own_thread() and is_from_signal(error)
+    if is_misplaced:
+        greenlets.raise_in_main(error)
+    return is_misplaced
 
 
 def _is_closed(error: BaseException) -> bool:

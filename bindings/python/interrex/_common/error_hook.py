@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable
 from typing import TypeAlias
 
 from interrex._common.background import LOGGER, spawn
+from interrex._common.signals import is_from_signal
 from interrex._types import FailedWork
 
 OnError: TypeAlias = Callable[[BaseException, FailedWork], object]
@@ -35,9 +36,9 @@ def call_hook(election: str, hook: OnError, error: BaseException, work: FailedWo
         result = hook(error, work)
         if inspect.isawaitable(result):
             _await_in_background(election, result)
-    except KeyboardInterrupt:
-        raise
-    except BaseException:  # it may raise what it was given, which can be a SystemExit
+    except BaseException as raised:  # it may raise what it was given, which can be a SystemExit
+        if raised is not error and not isinstance(raised, Exception) and is_from_signal(raised):
+            raise
         LOGGER.exception(_FAILED, election)
 
 

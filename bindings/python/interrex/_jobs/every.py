@@ -12,6 +12,7 @@ from datetime import timedelta, tzinfo
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, Unpack, overload
 
 from interrex._common.background import LOGGER, Guard, spawn
+from interrex._common.signals import is_from_signal
 from interrex._common.wrappers import awaited, report_blocking
 from interrex._errors import InterrexError, error_for
 from interrex._interrex import now
@@ -77,6 +78,8 @@ def _failing_on_exit(fn: Callable[[Any], object]) -> Callable[[Any], object]:
         try:
             return fn(run)
         except SystemExit as error:
+            if is_from_signal(error):  # under gevent; the run is interrupted, as by a deploy
+                raise
             raise RuntimeError(f"the job called sys.exit({error.code!r})") from error
 
     return call

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 from interrex._common import db_connections
-from interrex._common.background import Guard, spawn
+from interrex._common.background import Guard, pass_on_signal, spawn
 from interrex._common.option_values import check_timeout
 from interrex._common.wrappers import refuse_unstarted
 from interrex._keys.calls import OwnerWork
@@ -116,6 +116,7 @@ class ThreadRunner(Runner):
                 done(keys)
             except BaseException as error:  # SystemExit would end this thread silently
                 done(error)
+                pass_on_signal(error)
 
     def _start_serving(self) -> None:
         try:

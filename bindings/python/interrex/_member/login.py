@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from interrex._common import db_connections
 from interrex._common.background import Guard, spawn, until_closed
+from interrex._common.signals import is_from_signal
 from interrex._credentials import Credentials
 
 if TYPE_CHECKING:
@@ -86,9 +87,9 @@ class Login:
             username, password, expires_in = _checked(ask())
             for handle in self._handles:
                 handle.log_in(username, password, round(expires_in * 1000))
-        except KeyboardInterrupt:
-            raise
         except BaseException as error:  # SystemExit would end this thread silently
+            if not isinstance(error, Exception) and is_from_signal(error):
+                raise
             self._fail(error)
 
     def _fail(self, error: BaseException) -> None:

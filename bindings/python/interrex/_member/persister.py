@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING
 
 from interrex._common import db_connections, option_values
-from interrex._common.background import spawn, until_closed
+from interrex._common.background import pass_on_signal, spawn, until_closed
 from interrex._interrex import Handle
 
 if TYPE_CHECKING:
@@ -65,6 +65,7 @@ class Persister:
                 saved = self._persist(state)
         except BaseException as error:  # SystemExit would end this thread silently
             self._answer(error)
+            pass_on_signal(error)
         else:
             self._answer("only interrex.aio can await it" if isinstance(saved, Awaitable) else None)
 

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Protocol
 
 from interrex._common import db_connections, option_values
-from interrex._common.background import LOGGER, Guard, spawn
+from interrex._common.background import LOGGER, Guard, pass_on_signal, spawn
 from interrex._interrex import now
 from interrex._member.persister import Persister, persister_of
 
@@ -111,6 +111,7 @@ class Transport:
                 raise TypeError("an async transport needs interrex.aio")
         except BaseException as error:  # SystemExit would end the lane's thread silently
             self._note(error)
+            pass_on_signal(error)
         else:
             self._note(None)
 

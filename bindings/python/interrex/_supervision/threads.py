@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Generic, Protocol, TypeVar
 
 from interrex._common import db_connections
-from interrex._common.background import Guard
+from interrex._common.background import Guard, pass_on_signal
 from interrex._common.wrappers import name_of, report_unstarted
 from interrex._member.lead import Leadership
 from interrex._member.threads import Threads
@@ -56,6 +56,7 @@ def supervise(supervisor: Supervisor, handler: Handler[R]) -> tuple[R] | None:
                     result = handler.call(run)
                 except BaseException as error:  # SystemExit would end a handler's thread silently
                     pause = supervisor.end(run, error)
+                    pass_on_signal(error)
                 else:
                     pause = supervisor.end(run, None)
                     if pause is None and not handler.is_ending():

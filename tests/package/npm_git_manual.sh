@@ -5,7 +5,7 @@ export CFLAGS=-O0 CXXFLAGS=-O0 npm_config_prefer_offline=true
 
 clone repository
 commit repository
-refused 'without Python, the error lists the tools' 'compiling needs a C++23 compiler' \
+refused 'without Python, the error lists the tools' 'compiling needs GCC 14' \
     env PATH=/nowhere "$(command -v node)" "$work/repository/scripts/compile.js"
 
 project 'no scripts'

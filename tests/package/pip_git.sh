@@ -9,6 +9,7 @@ cd "$work" || exit 1
 mkdir broken
 ln -s /bin/false broken/npm
 claim 'a fresh environment' python3 -m venv venv
+refused 'an old compiler is named' 'does not know C23' env CC=false venv/bin/pip install "git+file://$work/repository"
 PATH=$work/broken:$PATH claim 'pip install of a git URL' venv/bin/pip install "git+file://$work/repository"
 claim 'the library elects' test "$(venv/bin/python -c 'import interrex
 with interrex.Election("git", url="memory:") as election, election.lead():

@@ -191,7 +191,7 @@ function load(found) {
   const others = builtFor(found).join(', ');
   const cause = others ? `was built for ${others} only` : 'has not been compiled';
   const advice = compiles
-    ? `Compile it here, with a C++23 compiler, make and Python 3:\n    ${command(root)}`
+    ? `Compile it here, with a compiler for C23 and C++23, make and Python 3:\n    ${command(root)}`
     : 'Install a package from `make packages TARGETS=win32-x64` and use an x64 Node.js, or start this program in WSL or in a Linux container';
   throw unsupported(
     `interrex has no native addon for ${name}: the package in ${root} ${cause}. ${advice}`,

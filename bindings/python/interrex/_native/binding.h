@@ -4,11 +4,11 @@
 #ifndef IRX_PYTHON_BINDING_H
 #define IRX_PYTHON_BINDING_H
 
-#define PY_SSIZE_T_CLEAN
+#include <Python.h>
+/* The others come after it, because it chooses the features of the system's headers. */
 #include "interrex.h"
 #include "os/wakeup.h"
 
-#include <Python.h>
 #include <stdatomic.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SIGTERM for _member/termination.py, over os/termination.h. */
-#include "os/termination.h"
-
 #include "binding.h"
+/* After <Python.h>, as every header must be. */
+#include "os/termination.h"
 
 #include <errno.h>
 

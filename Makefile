@@ -77,7 +77,7 @@ packages: ## the npm, Nest and Python packages for this machine, in dist/; TARGE
 
 install-matrix: build ## what is published, installed as strangers do: managers, versions, machines
 	@packaging/run all
-	@scripts/bootstrap.sh qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross debootstrap lintian
+	@scripts/bootstrap.sh qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross libatomic1-arm64-cross debootstrap lintian
 	@tests/package/matrix/run
 
 lint: bootstrap ## formatting, linters and the rules of the architecture

@@ -20,7 +20,6 @@ looks() { # looks COMMAND: it reaches every store, by an OpenSSL and a libpq of 
     done
 }
 
-ln -s "$(command -v node)" "$plain/"
 # No link: the npm that `make` brings in looks for its files beside itself.
 printf '#!/bin/sh\nexec "%s" "$@"\n' "$(command -v npm)" >"$plain/npm"
 chmod +x "$plain/npm"

@@ -25,7 +25,6 @@ fi
 claim 'the registry takes the packages' publish_all
 
 tool() { printf '#!/bin/sh\nexec %s "$@"\n' "$2" >"$plain/$1" && chmod +x "$plain/$1"; }
-ln -s "$(command -v node)" "$plain/"
 tool npm "'$(command -v npm)'"
 tool pnpm "node '$registry_tools/pnpm/bin/pnpm.cjs'"
 tool yarn-1 "node '$registry_tools/yarn-1/bin/yarn.js'"

@@ -7,7 +7,7 @@ tarball=${DIST:-$root/dist}/interrex-$version.tgz
 # What is in PATH: the tools of any system that a package manager runs, none that compiles.
 plain=$work/plain
 mkdir "$plain"
-for tool in sh bash env cat cp ls mkdir rm sed uname dirname basename readlink id tar gzip git; do
+for tool in sh bash env cat cp ls mkdir rm sed uname dirname basename readlink id tar gzip git node; do
     ln -s "$(command -v "$tool")" "$plain/$tool"
 done
 plainly() { env -i HOME="$work/home" LANG=C.UTF-8 INTERREX_DIR="$work/elections" PATH="$plain" "$@"; }

@@ -50,7 +50,8 @@ class Guard:
             except BaseException as error:
                 if _is_closed(error):
                     return
-                if pass_on_signal(error):
+                if is_from_signal(error):  # no failure of the loop, which goes on
+                    greenlets.raise_in_main(error)
                     continue
                 if not isinstance(error, Exception):
                     raise

@@ -106,6 +106,16 @@ export function startRedis(): Promise<{ url: string; port: number; stop(): Promi
   return createRequire(__filename)('../../tests/node/support/redis.js').startRedis();
 }
 
+/** A TCP proxy that delays each direction. */
+export function startProxy(
+  test: { after(cleanup: () => Promise<unknown>): void },
+  port: number,
+  delayMs: number,
+): Promise<{ port: number }> {
+  const load = createRequire(__filename);
+  return load('../../tests/node/support/proxy.js').startProxy(test, port, delayMs);
+}
+
 /** Another package's decorator, which replaces the method and copies none of its metadata. */
 export function wrapping(
   around: (call: () => unknown, instance: unknown) => unknown,

@@ -17,7 +17,7 @@ import {
   startInstalled,
   tidy,
 } from '../elector-support.js';
-import { tick, until, type PostgresServer } from '../support.js';
+import { startProxy, tick, until, type PostgresServer } from '../support.js';
 
 let schemas = 0;
 
@@ -144,6 +144,17 @@ describe('leader_lease', () => {
     assert.equal(logger.lines.length, 1);
     assert.equal(await kind(schema), 'v');
     assert.equal(await kind(lower), 'r');
+  });
+
+  it('is there after create() if an old instance is seen before the election has started', async () => {
+    const schema = `Distant_${++schemas}`;
+    const lockId = freshLock();
+    await oldTable(schema.toLowerCase(), `${lockId}, 'old-one', now() + interval '1 h'`);
+    const { port } = await startProxy({ after: later }, server.port, 25);
+    const url = server.url.replace(`:${server.port}`, `:${port}`);
+    const dataSource = await dataSourceOn(server);
+    await elector(dataSource, { lockId, schema, url });
+    assert.deepEqual(await dataSource.query(`SELECT id FROM "${schema}".leader_lease`), []);
   });
 
   // Who can not make the view must hear of an old instance all the same.

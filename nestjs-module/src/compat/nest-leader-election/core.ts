@@ -138,13 +138,16 @@ export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShut
     election.on('leader', (leader) => {
       if (leader !== null) this.settle();
     });
-    const standby = this.settings.election.candidate !== false ? this.standBy(election) : null;
+    // An old instance may be seen before the start has ended, which the view has to wait for.
+    const onSeen = () => void started.then(this.settle);
+    const isCandidate = this.settings.election.candidate !== false;
+    const standby = isCandidate ? this.standBy(election, onSeen) : null;
     standby?.expect();
-    election.start().then(
+    const started = election.start().then(
       () => {
         opening = this.table.open();
         // There may be nobody to follow for long.
-        if (this.settings.election.candidate === false) this.settle();
+        if (!isCandidate) this.settle();
       },
       (error: unknown) => {
         if (this.stopping === undefined) this.logger.error(error);
@@ -156,13 +159,13 @@ export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShut
     await opening; // it is under way by now, unless there is trouble
   }
 
-  private standBy(election: Election): Standby {
+  private standBy(election: Election, onSeen: () => void): Standby {
     return new Standby(election, {
       look: () => this.table.look(),
       // Only the old leader has a row, and its standbys take over at their next attempt.
       graceMs: this.settings.oldPauseMs,
       warn: (message) => this.logger.warn(message),
-      onSeen: () => this.settle(),
+      onSeen,
     });
   }
 

@@ -121,7 +121,7 @@ def test_a_wait_below_a_millisecond_gives_no_warning(programs, name):
 
 SIGNALLED = """
     import logging, signal, sys, threading
-    from interrex import Election
+    from interrex import Election, Partitions
 
     url, name, number = sys.argv[1:]
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
@@ -153,6 +153,9 @@ IN_OUR_GREENLETS = {
     "poll": "election.poll('poll', 0.05, signalled)",
     "handler": "election.handle('call', signalled); election.ask('call')",
     "on_error": "hook = signalled; election.every('job', 0.05, fails, retry=False)",
+    "keys": "group = Partitions(name + '-group', url=url, partitions=1); group.start(); "
+    "threading.Thread(target=group.run_keys, args=(bool,), "
+    "kwargs={'keys': lambda: signalled() or []}, daemon=True).start()",
     "scheduler": "election.every('job', 0.05, bool, retry=True); "
     "agenda = election._periods._agenda; step = agenda.step; "
     "agenda.step = lambda: signalled() or step()",
@@ -166,6 +169,20 @@ def test_what_a_signal_handler_raises_in_our_greenlets_reaches_the_main_one(prog
     interrupts = programs(code, "memory:", name, str(signal.SIGINT.value))
     assert exits.line() == "SystemExit stopped"
     assert interrupts.line() == "KeyboardInterrupt stopped"
+
+
+@pytest.mark.parametrize(
+    "body", ["del number, frame", "signal.signal(number, signal.SIG_DFL)"], ids=["del", "once"]
+)
+def test_a_handler_is_recognized_without_its_frame_or_its_place(programs, name, body):
+    statement = f"""
+            def handler(number, frame):
+                {body}
+                sys.exit(0)
+            signal.signal(signal.SIGTERM, handler)
+            {IN_OUR_GREENLETS["job"]}"""
+    code = PATCHED + SIGNALLED.replace("{statement}", statement)
+    assert programs(code, "memory:", name, str(signal.SIGTERM.value)).line() == "SystemExit stopped"
 
 
 def test_a_run_that_a_signal_handler_ends_is_repeated(programs, shared_redis, name):

@@ -3,15 +3,28 @@
 from __future__ import annotations
 
 import itertools
+import signal
 import traceback
+from types import FrameType
 
 
 def is_from_signal(error: BaseException) -> bool:
-    """Recognize a handler by its argument, the frame below it: it may be installed no longer."""
     frames = (frame for frame, _ in traceback.walk_tb(error.__traceback__))
+    # Either sign may be gone: a handler can delete its arguments, or uninstall itself.
     return isinstance(error, KeyboardInterrupt) or any(
-        argument is interrupted
+        _has_argument(handler, interrupted) or _is_installed(handler)
         for interrupted, handler in itertools.pairwise(frames)
-        for value in handler.f_locals.values()
+    )
+
+
+def _has_argument(frame: FrameType, wanted: object) -> bool:
+    return any(
+        argument is wanted
+        for value in frame.f_locals.values()
         for argument in (value if type(value) is tuple else (value,))
     )
+
+
+def _is_installed(frame: FrameType) -> bool:
+    handlers = map(signal.getsignal, signal.valid_signals())
+    return any(getattr(handler, "__code__", None) is frame.f_code for handler in handlers)

@@ -36,6 +36,9 @@ if(INTERREX_SANITIZE)
   add_compile_options("-fsanitize=${INTERREX_SANITIZE}" -fno-sanitize-recover=all
                       -fno-omit-frame-pointer)
   add_link_options("-fsanitize=${INTERREX_SANITIZE}")
+  # libev calls each watcher's callback through one generic type.
+  set_property(SOURCE core/os/libev/ev.c APPEND PROPERTY COMPILE_OPTIONS
+               "$<$<C_COMPILER_ID:Clang,AppleClang>:-fno-sanitize=function>")
 endif()
 
 # ---- sources and flags -----------------------------------------------------------------------

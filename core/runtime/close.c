@@ -1,4 +1,4 @@
-/* Closes a handle. It decides how long the caller waits for the backend to hear of that. */
+/* Closes handles. It decides how long the caller waits for the backend to hear of that. */
 #include "runtime/close.h"
 
 #include "os/clock.h"
@@ -11,32 +11,62 @@ static int detach(void *argument)
     return 0;
 }
 
-/* A missed release can leave an election leaderless for its timeout, so a leader waits longer than
- * others. Once one has waited in vain, those closed right after it do not: a process with many
- * elections on a hung store would take that long for each. */
-static void wait_until_quiet(irx_election *e)
+/* Returns whether there is anything to release. */
+static bool ask_to_close(irx_election *e)
 {
-    static _Atomic int64_t hurry_until_ns;
     const irx_role role = irx__snapshot_read(&e->snapshot).role;
     const bool leads = role == IRX_ROLE_LEADER || role == IRX_ROLE_DRAINING ||
                        irx__features_are_busy(e, IRX__WAIT_RELEASE);
-    const bool hurries = irx__clock_boot_ns() < atomic_load(&hurry_until_ns);
-    struct timespec until =
-        irx__clock_wait_until(leads && !hurries ? IRX__RELEASE_LIMIT_MS : IRX__CLOSE_LIMIT_MS);
     pthread_mutex_lock(&e->lock);
     e->close_asked = true;
     irx__snapshot_withhold(&e->snapshot);
     pthread_mutex_unlock(&e->lock);
     irx__loop_poke(e->loop, e);
+    return leads;
+}
+
+static bool wait_until_quiet(irx_election *e, const struct timespec *until)
+{
     pthread_mutex_lock(&e->lock);
-    while (!e->quiet && !irx__thread_cond_wait(&e->quiet_changed, &e->lock, &until)) {
+    while (!e->quiet && !irx__thread_cond_wait(&e->quiet_changed, &e->lock, until)) {
         continue;
     }
-    if (!e->quiet && (leads || hurries)) {
-        atomic_store(&hurry_until_ns,
-                     irx__clock_boot_ns() + IRX__RELEASE_LIMIT_MS * INT64_C(1000000));
-    }
+    const bool is_quiet = e->quiet;
     pthread_mutex_unlock(&e->lock);
+    return is_quiet;
+}
+
+/* A missed release can leave an election leaderless for its timeout, so a leader waits longer than
+ * others. Once one has waited in vain, those closed right after it do not: a process with many
+ * elections on a hung store would take that long for each batch. */
+static void close_batch(irx_election *const *elections, size_t count)
+{
+    static _Atomic int64_t hurry_until_ns;
+    const bool hurries = irx__clock_boot_ns() < atomic_load(&hurry_until_ns);
+    const struct timespec soon = irx__clock_wait_until(IRX__CLOSE_LIMIT_MS);
+    const struct timespec late = irx__clock_wait_until(IRX__RELEASE_LIMIT_MS);
+    bool leads[IRX__CLOSE_BATCH];
+    for (size_t i = 0; i < count; i++) {
+        irx_election *e = elections[i];
+        leads[i] = e && !atomic_load(&e->forked) && ask_to_close(e);
+    }
+    for (size_t i = 0; i < count; i++) {
+        irx_election *e = elections[i];
+        if (!e) {
+            continue;
+        }
+        if (atomic_load(&e->forked)) {
+            irx__election_release(e, true);
+            continue;
+        }
+        if (!wait_until_quiet(e, leads[i] && !hurries ? &late : &soon) && (leads[i] || hurries)) {
+            atomic_store(&hurry_until_ns,
+                         irx__clock_boot_ns() + IRX__RELEASE_LIMIT_MS * INT64_C(1000000));
+        }
+        irx__loop_call(e->loop, detach, e);
+        irx__runtime_leave(e);
+        irx__election_release(e, false);
+    }
 }
 
 bool irx__election_has_work(irx_election *e)
@@ -54,17 +84,15 @@ void irx__election_note_exit(irx_election *e)
     }
 }
 
+void irx__elections_close(irx_election *const *elections, size_t count)
+{
+    for (size_t done = 0; done < count; done += IRX__CLOSE_BATCH) {
+        const size_t left = count - done;
+        close_batch(elections + done, left < IRX__CLOSE_BATCH ? left : IRX__CLOSE_BATCH);
+    }
+}
+
 void irx_election_close(irx_election *e)
 {
-    if (!e) {
-        return;
-    }
-    if (atomic_load(&e->forked)) {
-        irx__election_release(e, true);
-        return;
-    }
-    wait_until_quiet(e);
-    irx__loop_call(e->loop, detach, e);
-    irx__runtime_leave(e);
-    irx__election_release(e, false);
+    irx__elections_close(&e, 1);
 }

@@ -1,4 +1,4 @@
-/* What a binding asks before it closes a handle at the exit of its process. */
+/* How a binding closes its handles at the exit of its process. */
 #ifndef IRX_CLOSE_H
 #define IRX_CLOSE_H
 
@@ -12,5 +12,10 @@ bool irx__election_has_work(irx_election *election);
 /* The stop that follows stands for a close, so it is no clean shutdown: the running work may have caused
  * the exit. It does nothing if the program has stopped the election itself. Any thread; null is allowed. */
 void irx__election_note_exit(irx_election *election);
+
+/* A release has a time limit, which too many at once would miss. */
+enum { IRX__CLOSE_BATCH = 64 };
+/* As irx_election_close for each, but a batch waits for its backends once. Any may be null. */
+void irx__elections_close(irx_election *const *elections, size_t count);
 
 #endif

@@ -1,9 +1,11 @@
 // The life of a handle: opening, the channel from the background thread, the ways to end.
 #include "handle.h"
 
-#include <exception>
+extern "C" {
+#include "runtime/close.h"
+}
+
 #include <string>
-#include <thread>
 #include <vector>
 
 namespace interrex
@@ -159,25 +161,7 @@ void Handle::Close()
 
 void CloseElections(const std::vector<irx_election *> &elections)
 {
-    constexpr size_t at_once = 64;
-    std::vector<std::thread> closers;
-    auto join = [&closers] {
-        for (std::thread &closer : closers) {
-            closer.join();
-        }
-        closers.clear();
-    };
-    for (irx_election *election : elections) {
-        try {
-            closers.emplace_back(irx_election_close, election);
-        } catch (const std::exception &) {
-            irx_election_close(election); // no thread to be had: then one after the other
-        }
-        if (closers.size() == at_once) {
-            join();
-        }
-    }
-    join();
+    irx__elections_close(elections.data(), elections.size());
 }
 
 void Handle::CloseTogether(std::unordered_set<Handle *> handles)

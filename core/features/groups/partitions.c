@@ -5,6 +5,7 @@
 #include "features/groups/grouping.h"
 #include "os/clock.h"
 #include "os/thread.h"
+#include "runtime/close.h"
 
 #include <stdlib.h>
 
@@ -163,9 +164,8 @@ void irx_partitions_close(irx_partitions *group)
         return;
     }
     const bool is_forked = atomic_load(&group->elections[group->count]->forked);
-    for (size_t left = group->count + 1; left > 0; left--) {
-        irx_election_close(group->elections[left - 1]);
-    }
+    irx_election_close(group->elections[group->count]);
+    irx__elections_close(group->elections, group->count);
     if (!is_forked) {
         pthread_mutex_destroy(&group->lock);
         pthread_cond_destroy(&group->changed);

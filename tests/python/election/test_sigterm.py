@@ -1,5 +1,6 @@
 """SIGTERM to a program without a handler drains and hands over. Others are left alone."""
 
+import contextlib
 import json
 import signal
 import textwrap
@@ -8,6 +9,7 @@ import pytest
 import redis
 from conftest import LIMIT, eventually
 from namespaces import as_process_1
+from relay import Relay
 
 from interrex import ConfigError, Election
 
@@ -278,6 +280,38 @@ def test_a_lock_that_outlasts_the_drain_limit_is_released_after_the_last_step(re
             taken_at = int(steps.get(shared["name"]))
             program.finish(KILLED)
             assert int(steps.get(shared["name"])) <= taken_at + 1  # one may have been on its way
+
+
+@pytest.mark.parametrize(("idle", "busy", "locks"), [(0, 1, 20), (0, 20, 1), (20, 1, 1)])
+def test_many_locks_on_a_distant_store_are_released(ready, shared_etcd, name, idle, busy, locks):
+    code = f"""
+        import contextlib
+        def start(i):
+            election = Election(**options | dict(name=options["name"] + str(i)))
+            election.start()
+            return election
+        elections = [start(i) for i in range({busy + idle})]
+        with contextlib.ExitStack() as held:
+            for election in elections[:{busy}]:
+                for key in range({locks}):
+                    assert held.enter_context(election.lock(str(key)))
+            print("ready")
+            time.sleep(3600)
+    """
+    # On etcd a presence outlives its process by the timeout, so only a release frees a lock.
+    near = PATIENT | {"name": name, "url": shared_etcd.url, "drain_limit": 0.2}
+    with contextlib.ExitStack() as stack:
+        relay = Relay(shared_etcd.port)
+        stack.callback(relay.end)
+        distant = shared_etcd.url.replace(f":{shared_etcd.port}", f":{relay.port}")
+        program = ready(code, near | {"url": distant})
+        relay.delay_s = 0.025
+        assert last_words(program) == ""
+        for i in range(busy):
+            other = stack.enter_context(Election(**near | {"name": f"{name}{i}"}))
+            for key in range(locks):
+                with other.lock(str(key), LIMIT) as lock:
+                    assert lock
 
 
 def test_a_second_signal_ends_the_drain(ready):

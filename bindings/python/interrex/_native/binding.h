@@ -129,8 +129,8 @@ bool irx__py_need_ms(PyObject *value, int64_t *need_ms);
 /* Frees the election, once, with the global lock let go; waits for the calls under way. */
 void irx__py_shut(irx__py_handle *self);
 
-/* The part of that which needs no interpreter, for an election that was taken out of `self`. */
-void irx__py_close_after_waits(irx__py_handle *self, irx_election *election);
+/* Returns when no wait uses the election that was taken out of `self`. It needs no interpreter. */
+void irx__py_outlast_waits(irx__py_handle *self);
 
 /* Closes the handles of `close_after_exit`. No Python code may run during or after it. */
 void irx__py_close_deferred(void);

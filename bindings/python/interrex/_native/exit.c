@@ -9,11 +9,16 @@ static irx__py_handle *_Atomic deferred;
 
 void irx__py_close_deferred(void)
 {
-    for (irx__py_handle *self = atomic_exchange(&deferred, NULL); self;
-         self = self->next_deferred) {
-        irx_election *election = self->election;
-        self->election = NULL;
-        irx__py_close_after_waits(self, election);
+    irx__py_handle *self = atomic_exchange(&deferred, NULL);
+    while (self) {
+        irx_election *batch[IRX__CLOSE_BATCH];
+        size_t count = 0;
+        for (; self && count < IRX__CLOSE_BATCH; self = self->next_deferred) {
+            batch[count++] = self->election;
+            self->election = NULL;
+            irx__py_outlast_waits(self);
+        }
+        irx__elections_close(batch, count);
     }
 }
 

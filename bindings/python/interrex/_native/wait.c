@@ -8,12 +8,11 @@
 
 enum { SLICE_MS = 40 }; /* a wait looks for Ctrl-C this often; the promise is 100 ms */
 
-void irx__py_close_after_waits(irx__py_handle *self, irx_election *election)
+void irx__py_outlast_waits(irx__py_handle *self)
 {
     while (atomic_load(&self->waiters) > 0 && self->owner == irx__machine_process_id()) {
         irx__thread_pause(1);
     }
-    irx_election_close(election);
 }
 
 /* Frees the election, once; runs alone. Taken out of the handle first, so that nobody enters; then
@@ -28,7 +27,8 @@ void irx__py_shut(irx__py_handle *self)
     irx_event_free(self->kept);
     self->kept = NULL;
     PyThreadState *state = PyEval_SaveThread();
-    irx__py_close_after_waits(self, election);
+    irx__py_outlast_waits(self);
+    irx_election_close(election);
     PyEval_RestoreThread(state);
 }
 

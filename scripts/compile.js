@@ -74,7 +74,7 @@ function compile() {
 function fail(error) {
   console.error(`interrex: ${error instanceof Error ? error.message : error}`);
   console.error(
-    'interrex: compiling needs GCC 14, Clang 18 or a newer compiler, make, npm, and Python 3.9 or newer with pip',
+    'interrex: compiling needs GCC 14, Clang 19 or a newer compiler, make, npm, and Python 3.9 or newer with pip',
   );
   process.exitCode = 1;
 }

@@ -14,9 +14,7 @@ static int detach(void *argument)
 /* Returns whether there is anything to release. */
 static bool ask_to_close(irx_election *e)
 {
-    const irx_role role = irx__snapshot_read(&e->snapshot).role;
-    const bool leads = role == IRX_ROLE_LEADER || role == IRX_ROLE_DRAINING ||
-                       irx__features_are_busy(e, IRX__WAIT_RELEASE);
+    const bool leads = atomic_load(&e->may_hold) || irx__features_are_busy(e, IRX__WAIT_RELEASE);
     pthread_mutex_lock(&e->lock);
     e->close_asked = true;
     irx__snapshot_withhold(&e->snapshot);

@@ -16,8 +16,16 @@
 
 /* ---- outputs --------------------------------------------------------------------------------- */
 
+static bool is_leading(irx_role role)
+{
+    return role == IRX_ROLE_LEADER || role == IRX_ROLE_DRAINING;
+}
+
 static void publish(irx_election *e, const irx_snapshot *snapshot, int64_t pulse_ns)
 {
+    if (is_leading(snapshot->role)) {
+        atomic_store(&e->may_hold, true);
+    }
     const bool was_stalled = e->snapshot.last.stalled;
     irx__snapshot_publish(&e->snapshot, snapshot);
     if (snapshot->stalled != was_stalled) {
@@ -38,6 +46,10 @@ static void submit(irx_election *e, const irx_op *op, int64_t now_ns)
     e->last_op.beat_only = op->beat_only;
     e->last_op.sent_ns = now_ns;
     atomic_store(&e->is_asking, true);
+    if (op->kind != IRX_OP_RELEASE && op->kind != IRX_OP_LEAVE) {
+        const bool claims = op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_CLAIM_IF_GONE;
+        atomic_store(&e->may_hold, claims || is_leading(e->snapshot.last.role));
+    }
     e->seat.front_suffices = irx__roster_takes_front(e);
     irx__count(&e->counters.operations);
     if (op->kind == IRX_OP_JOIN) {

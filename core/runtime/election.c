@@ -306,6 +306,7 @@ static void forget_parent(irx_election *e)
     e->pending = 0;
     atomic_store(&e->work, 0);
     atomic_store(&e->marked, false);
+    atomic_store(&e->may_hold, false);
     atomic_store(&e->wake_asked, false);
 }
 

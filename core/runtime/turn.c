@@ -117,7 +117,8 @@ static void say_stop(irx_election *e)
 /* The last third of the time that a close waits is left for the RELEASE or LEAVE. */
 static void say_close(irx_election *e)
 {
-    const int64_t limit_ms = irx__holds(e, NULL) ? IRX__RELEASE_LIMIT_MS : IRX__CLOSE_LIMIT_MS;
+    const int64_t limit_ms =
+        atomic_load(&e->may_hold) ? IRX__RELEASE_LIMIT_MS : IRX__CLOSE_LIMIT_MS;
     irx__flow_end(e, limit_ms * 1000000 / 3);
     e->closing = true;
     if (e->active) {

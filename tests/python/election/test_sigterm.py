@@ -385,7 +385,7 @@ def test_a_drain_may_close_the_election_as_a_greenlet_begins_to_wait(programs):
     code = """
         from gevent import monkey; monkey.patch_all(ssl=False)
         import gevent
-        from interrex import Election, InterrexError
+        from interrex import Election, InterrexError, _interrex
 
         election = Election("closing", url="memory:", candidate=False)
         election.start()
@@ -398,7 +398,8 @@ def test_a_drain_may_close_the_election_as_a_greenlet_begins_to_wait(programs):
                 print(error.code)
 
         # Both run before the hub polls again.
-        gevent.joinall([gevent.spawn(wait), gevent.spawn(election._handle.close_if_idle)])
+        handles = (election._handle,)
+        gevent.joinall([gevent.spawn(wait), gevent.spawn(_interrex.close_idle, handles)])
     """
     assert programs(code).finish() == "STOPPED"
 
@@ -407,7 +408,7 @@ def test_a_drain_may_close_the_election_as_its_descriptor_is_duplicated(programs
     code = """
         from gevent import monkey; monkey.patch_all(ssl=False)
         import socket
-        from interrex import Election, InterrexError
+        from interrex import Election, InterrexError, _interrex
 
         election = Election("closing", url="memory:", candidate=False)
         election.start()
@@ -415,7 +416,7 @@ def test_a_drain_may_close_the_election_as_its_descriptor_is_duplicated(programs
         dup = socket.dup
 
         def dup_after_drain(descriptor):
-            assert election._handle.close_if_idle()
+            assert _interrex.close_idle((election._handle,)) == [True]
             return dup(descriptor)
 
         socket.dup = dup_after_drain

@@ -103,6 +103,10 @@ def drain_admit(key: int, is_nested: bool, has_waited: bool, has_calls: bool) ->
     return (run, wait, decline, decline)[key] if has_calls and not has_waited else decline
 
 
+def close_idle(handles: tuple[StandIn, ...]) -> list[bool]:
+    return [True] * len(handles)
+
+
 def is_terminating() -> bool:
     return False
 

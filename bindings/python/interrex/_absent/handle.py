@@ -119,9 +119,6 @@ class StandIn(Calling):
         """Deny it: nobody outside this process could take that work over."""
         return False
 
-    def close_if_idle(self) -> bool:
-        return True
-
     # Leadership.
 
     def resign(self) -> None:

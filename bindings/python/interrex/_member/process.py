@@ -86,8 +86,7 @@ def _end_all() -> None:
         life.handle.close_after_exit()  # first, since Ctrl-C may end this function
         for lock in life.locks.copy():
             lock.note_exit()
-    for lives in together.values():
-        close_or_drain(lives)
+    close_or_drain(*together.values())
 
 
 def _after_fork_in_child() -> None:

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 from interrex import _interrex
 from interrex._common.background import LOGGER
 from interrex._errors import InterrexError
+from interrex._member.closing import close_idle
 
 if TYPE_CHECKING:
     from interrex._member.life import Life
@@ -108,8 +109,7 @@ def _drain() -> None:
     while [life for life in _running() if not _is_drained(life)] and _interrex.now() < deadline:
         _flush()
         threading.Event().wait(_POLL_S)
-    for life in _running():
-        if not life.handle.close_if_idle():  # waits for the last releases
-            life.handle.close_after_exit()
+    for life in close_idle(_running()):  # waits for the last releases
+        life.handle.close_after_exit()
     threading.Event().wait(_REPORT_S)
     _flush()

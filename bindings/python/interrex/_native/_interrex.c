@@ -217,6 +217,7 @@ static PyMethodDef functions[] = {
     {"fence", fence, METH_O, "The fencing script for a resource, or None."},
     {"status_page", status_page, METH_NOARGS, "The HTML of the status page."},
     {"schema", schema, METH_VARARGS, "The SQL that creates a postgres:// election's table."},
+    {"close_idle", irx__py_close_idle, METH_O, "Closes the handles that have no work, together."},
     {"watch_termination", irx__py_watch_termination, METH_VARARGS, "As irx__termination_watch."},
     {"unwatch_termination", irx__py_unwatch_termination, METH_NOARGS, "Ends that watch."},
     {"catch_termination", irx__py_catch_termination, METH_NOARGS,

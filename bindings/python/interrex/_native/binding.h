@@ -94,7 +94,6 @@ bool irx__py_is_handle(PyObject *object);
     _(join_group, irx__py_join_group, METH_O)                                                      \
     _(has_work, irx__py_has_work, METH_NOARGS)                                                     \
     _(note_exit, irx__py_note_exit, METH_NOARGS)                                                   \
-    _(close_if_idle, irx__py_close_if_idle, METH_NOARGS)                                           \
     _(close_after_exit, irx__py_close_after_exit, METH_NOARGS)                                     \
     _(close, irx__py_close, METH_NOARGS)
 
@@ -103,7 +102,8 @@ IRX_PY_METHODS(IRX_PY_DECLARE)
 PyObject *irx__py_take(PyObject *object, PyObject *args);
 extern PyMethodDef irx__py_methods[];
 
-/* The module's functions in termination.c. */
+/* The module's functions in exit.c and termination.c. */
+PyObject *irx__py_close_idle(PyObject *module, PyObject *handles);
 PyObject *irx__py_watch_termination(PyObject *module, PyObject *args);
 PyObject *irx__py_unwatch_termination(PyObject *module, PyObject *unused);
 PyObject *irx__py_catch_termination(PyObject *module, PyObject *unused);
@@ -128,6 +128,9 @@ bool irx__py_need_ms(PyObject *value, int64_t *need_ms);
 
 /* Frees the election, once, with the global lock let go; waits for the calls under way. */
 void irx__py_shut(irx__py_handle *self);
+
+/* Takes the election out of the handle, so that no call enters it. Runs alone; null if closed. */
+irx_election *irx__py_take_out(irx__py_handle *self);
 
 /* Returns when no wait uses the election that was taken out of `self`. It needs no interpreter. */
 void irx__py_outlast_waits(irx__py_handle *self);

@@ -14,8 +14,7 @@ void irx__py_close_deferred(void)
         irx_election *batch[IRX__CLOSE_BATCH];
         size_t count = 0;
         for (; self && count < IRX__CLOSE_BATCH; self = self->next_deferred) {
-            batch[count++] = self->election;
-            self->election = NULL;
+            batch[count++] = irx__py_take_out(self);
             irx__py_outlast_waits(self);
         }
         irx__elections_close(batch, count);
@@ -35,16 +34,46 @@ PyObject *irx__py_note_exit(PyObject *object, PyObject *unused)
     return Py_NewRef(Py_None);
 }
 
-/* close_if_idle(): whether it is closed. It runs alone, so no work begins after the check. */
-PyObject *irx__py_close_if_idle(PyObject *object, PyObject *unused)
+/* Runs alone, so no work begins after the check. */
+static bool take_out_if_idle(PyObject *object, irx_election **election)
 {
-    (void)unused;
     irx__py_handle *self = (irx__py_handle *)object;
-    const bool is_idle = !irx__election_has_work(self->election);
-    if (is_idle) {
-        irx__py_shut(self);
+    bool is_idle;
+    IRX_ALONE_BEGIN(object);
+    is_idle = !irx__election_has_work(self->election);
+    *election = is_idle ? irx__py_take_out(self) : nullptr;
+    IRX_ALONE_END();
+    return is_idle;
+}
+
+/* close_idle(tuple): a list of whether each is closed. A test election's stand-in always is. */
+PyObject *irx__py_close_idle(PyObject *module, PyObject *handles)
+{
+    (void)module;
+    const Py_ssize_t count = PyTuple_Size(handles);
+    PyObject *closed = count < 0 ? nullptr : PyList_New(count);
+    for (Py_ssize_t next = 0; closed && next < count;) {
+        irx__py_handle *owners[IRX__CLOSE_BATCH];
+        irx_election *batch[IRX__CLOSE_BATCH];
+        size_t taken = 0;
+        for (; next < count && taken < IRX__CLOSE_BATCH; next++) {
+            PyObject *handle = PyTuple_GetItem(handles, next);
+            irx_election *election = nullptr;
+            const bool is_idle = !irx__py_is_handle(handle) || take_out_if_idle(handle, &election);
+            (void)PyList_SetItem(closed, next, PyBool_FromLong(is_idle));
+            if (election) {
+                owners[taken] = (irx__py_handle *)handle;
+                batch[taken++] = election;
+            }
+        }
+        PyThreadState *state = PyEval_SaveThread();
+        for (size_t i = 0; i < taken; i++) {
+            irx__py_outlast_waits(owners[i]);
+        }
+        irx__elections_close(batch, taken);
+        PyEval_RestoreThread(state);
     }
-    return PyBool_FromLong(is_idle);
+    return closed;
 }
 
 PyObject *irx__py_close_after_exit(PyObject *object, PyObject *unused)

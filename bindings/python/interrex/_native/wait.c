@@ -15,17 +15,23 @@ void irx__py_outlast_waits(irx__py_handle *self)
     }
 }
 
+irx_election *irx__py_take_out(irx__py_handle *self)
+{
+    irx_election *election = self->election;
+    self->election = NULL;
+    irx_event_free(self->kept);
+    self->kept = NULL;
+    return election;
+}
+
 /* Frees the election, once; runs alone. Taken out of the handle first, so that nobody enters; then
  * those inside leave. */
 void irx__py_shut(irx__py_handle *self)
 {
-    irx_election *election = self->election;
-    self->election = NULL;
+    irx_election *election = irx__py_take_out(self);
     if (!election) {
         return;
     }
-    irx_event_free(self->kept);
-    self->kept = NULL;
     PyThreadState *state = PyEval_SaveThread();
     irx__py_outlast_waits(self);
     irx_election_close(election);

@@ -58,6 +58,6 @@ def test_sigterm_waits_for_a_release_behind_another_request(leaders, count, hear
 
 
 def test_an_exit_does_not_wait_for_each_release_in_turn(leaders):
-    with leaders(100, 0.15) as program:
+    with leaders(250, 0.05) as program:  # in turn, they would outlast the limit of `finish`
         program.tell("exit")
         program.finish()

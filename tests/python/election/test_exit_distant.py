@@ -23,6 +23,7 @@ for election in elections:
     election.start(wait=False)
 while not all(election.is_leader() for election in elections):
     time.sleep(0.01)
+elections[-1].publish("ready")  # it waits behind what the start has left to send
 print("ready")
 input()
 """

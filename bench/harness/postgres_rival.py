@@ -9,7 +9,6 @@ import contextlib
 import functools
 import os
 import random
-import select
 import time
 
 from harness.failover import BENCH, CAP_S, COMMANDS, MEMBERS, sole_leader
@@ -32,11 +31,10 @@ def kill_leader(cluster: Cluster) -> tuple[float, float]:
     others = [member for member in cluster.members if member is not victim]
     cluster.listen(random.uniform(0.2, 0.5))  # the newest member has settled; any phase of a beat
     victim.doomed = True
-    with os.fdopen(os.pidfd_open(victim.pid)) as process:
-        begun_ns = time.monotonic_ns()
-        victim.process.kill()
-        select.select([process], [], [], CAP_S)
-        exited_ns = time.monotonic_ns()
+    begun_ns = time.monotonic_ns()
+    victim.process.kill()
+    os.waitid(os.P_PID, victim.pid, os.WEXITED | os.WNOWAIT)
+    exited_ns = time.monotonic_ns()
     cluster.until(lambda: any(member.leading for member in others), CAP_S, "a successor")
     elected_ns = min(at for member in others for at in member.leading.values())
     cluster.remove(victim)

@@ -205,7 +205,7 @@ suite_api() { pytest_folder tests/api-trial; }
 
 suite_recipes() {
     pytest_folder tests/recipes
-    computes recipes/install-mosquitto scripts/bootstrap.sh mosquitto
+    computes recipes/install-mosquitto scripts/bootstrap.sh mosquitto curl
     needs recipes/test_mqtt_gateway.py recipes/install-mosquitto
     install_queues
     computes recipes/feed-trial "${offline[@]}" node --test --test-reporter=spec tests/feed-trial/{stalls,trial}.test.js

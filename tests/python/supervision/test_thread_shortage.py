@@ -43,14 +43,20 @@ def shortage(monkeypatch):
 
 
 def fail_twice(monkeypatch, owner, method):
-    original, failures = getattr(owner, method), [MemoryError("first"), MemoryError("second")]
+    """Only in new instances: the thread of an earlier test may still take its last step."""
+    original, initialize = getattr(owner, method), owner.__init__
+    failures = [MemoryError("first"), MemoryError("second")]
 
-    def failing(*arguments):
+    def failing(instance):
         if failures:
             raise failures.pop(0)
-        return original(*arguments)
+        return original(instance)
 
-    monkeypatch.setattr(owner, method, failing)
+    def initialize_to_fail(instance, *arguments, **options):
+        setattr(instance, method, lambda: failing(instance))
+        initialize(instance, *arguments, **options)
+
+    monkeypatch.setattr(owner, "__init__", initialize_to_fail)
 
 
 def run_in_thread(group, handler, **options):

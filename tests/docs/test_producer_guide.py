@@ -391,7 +391,7 @@ def test_the_producer_of_the_readme_gives_each_item_one_job(own_redis, tmp_path)
     own_redis.keep_writes()
     files = applications()["README.md: A queue producer in NestJS"] | {"main.ts": README_MAIN}
     build(files, tmp_path / "shop", checks_types=True)
-    # ioredis retries for minutes before five passes have failed. So the quick run imitates a proxy
+    # ioredis retries for minutes before two passes have failed. So the quick run imitates a proxy
     # that has lost its server.
     loss = {"seconds": 300} if IN_FULL else {"refusal": b"-ERR no upstream host\r\n"}
     with Producers(tmp_path / "shop", own_redis, SortedSet(own_redis), has_signups=False) as site:

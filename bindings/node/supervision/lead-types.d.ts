@@ -19,7 +19,10 @@ export interface SupervisionOptions {
   restartDelay?: number | string | undefined;
   /** The longest delay. Default 10,000, or `restartDelay` if that is longer. */
   maxRestartDelay?: number | string | undefined;
-  /** Resign after this many consecutive failures, if another instance can lead and no job is running. Default 5; `Infinity` never resigns. */
+  /**
+   * Resign after this many consecutive failures, if another instance can lead and no job is running. Default 5; `Infinity` never resigns.
+   * A poll also resigns once two or more have taken this many times 30 s without progress.
+   */
   resignAfter?: number | string | undefined;
   /** A run that lasts this long resets the failure count and the delay; a poll's pass must still make progress then. Default 60,000. */
   resetAfter?: number | string | undefined;

@@ -10,7 +10,7 @@ export interface Policy {
   readonly resetAfter: number;
   /** The delay outlasts a leadership, so that members that all fail cannot pass it around in a tight loop. */
   readonly keepsDelay: boolean;
-  /** The work is given up after this many consecutive failures in one leadership. */
+  /** The work is given up after this many consecutive failures in one leadership, or after fewer slow ones of a poll. */
   readonly resignAfter: number;
   readonly progressTimeout: number | undefined;
   /**

@@ -25,6 +25,7 @@ const { SlowFailures } = require('./slow-failures.js');
  * @property {'running' | 'stalled' | 'abandoned' | 'returned'} state
  * @property {Set<() => void>} waiters - told of each change of state
  * @property {boolean} hasSucceeded
+ * @property {number} [progressedAt] - when a poll's pass began, or last made progress
  * @property {boolean} [isLong] - a poll's pass has lasted `resetAfter`
  * @property {number} [holdFor] - how long a hung pass keeps a leadership that has come back
  * @property {NodeJS.Timeout} [deadline] - for progress, or for the return of a stalled call
@@ -33,6 +34,8 @@ const { SlowFailures } = require('./slow-failures.js');
 
 /** Node.js fires a longer timer at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
+/** The time that a poll gets for each failure of `resignAfter`. A client that retries takes minutes to fail. */
+const FAILURE_MS = 30_000;
 
 /** @type {Policy} */
 const DEFAULTS = {
@@ -76,6 +79,8 @@ class Supervisor {
   #failures = 0;
   /** Those of them since the last progress. */
   #fruitless = 0;
+  /** How long a poll's failed passes have gone on without progress, in all. */
+  #wasted = 0;
   /** @type {(() => void) | null} While the work counts as failing: stops watching for the leadership's end. */
   #failing = null;
   /** A call that should have returned keeps the next one from starting. */
@@ -105,7 +110,7 @@ class Supervisor {
 
   /** Resolves when the handler has done its work, or will not be called again under this leadership. @param {Leadership} leadership */
   async supervise(leadership) {
-    this.#failures = this.#fruitless = 0;
+    this.#failures = this.#fruitless = this.#wasted = 0;
     if (!this.#policy.keepsDelay) {
       this.#delay = 0;
       this.endPause();
@@ -157,7 +162,10 @@ class Supervisor {
     // Under a progressTimeout, a call that merely lasts may be stalling.
     if (progressTimeout) call.deadline = this.#after(progressTimeout, () => this.#stalled(call));
     else this.#awaitRecovery(call);
-    if (interval) call.recovery = [this.#after(resetAfter, () => (call.isLong = true))];
+    if (interval) {
+      call.progressedAt = this.#clock.performance.now();
+      call.recovery = [this.#after(resetAfter, () => (call.isLong = true))];
+    }
     const changed = changeOf(call);
     void this.#invoke(call, onProgress);
     await changed;
@@ -261,6 +269,7 @@ class Supervisor {
     call.deadline?.refresh();
     if (cause !== WRITE) this.#task.progressed?.();
     if (this.#policy.interval) {
+      call.progressedAt = this.#clock.performance.now();
       // A pass that adds the same job and then fails, again and again, makes progress each time.
       if (call.isLong) this.#recovered(call.leadership);
       return;
@@ -311,7 +320,10 @@ class Supervisor {
       this.#update();
     }
     const attempt = ++this.#failures;
-    const next = attempt < resignAfter ? 'restart' : this.#afterTooMany();
+    const progressedAt = this.#call?.progressedAt;
+    if (progressedAt !== undefined) this.#wasted += this.#clock.performance.now() - progressedAt;
+    const isTooSlow = attempt > 1 && this.#wasted >= resignAfter * FAILURE_MS;
+    const next = attempt >= resignAfter || isTooSlow ? this.#afterTooMany() : 'restart';
     this.#report({ kind, error, leadership, failure: { attempt, delay, next } });
     if (next !== 'resign') return;
     this.#resigned = leadership;
@@ -339,7 +351,7 @@ class Supervisor {
   /** @param {Leadership} leadership */
   #recovered(leadership) {
     if (isEnding(leadership)) return;
-    this.#failures = this.#fruitless = this.#delay = 0;
+    this.#failures = this.#fruitless = this.#wasted = this.#delay = 0;
     this.#handedOverTo = undefined;
     this.#stopFailing();
     this.#task.recovered?.(leadership);

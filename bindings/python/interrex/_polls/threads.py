@@ -87,6 +87,7 @@ class ThreadPolls(BaseElection):
         resign_after : int or None, default 5
             The member hands over after this many failures in a row, if another can lead and no job
             is running, but only once until a pass succeeds on it or a candidate joins. None: never.
+            Two failures suffice once they have taken this many times 30 s without progress.
         reset_after : float or timedelta, default 60
             A pass that still makes progress after this long resets the count of failures.
         progress_timeout : float or timedelta, default 300

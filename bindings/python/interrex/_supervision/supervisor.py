@@ -23,6 +23,8 @@ Cause = Literal["failures", "stalled"]
 _POLL_S = 0.25  # while a call that should have returned is still running
 _WATCH_S = 1.0  # while a poll's pass runs, since no host tells it of a new leadership
 _LONGEST_TIMER_S = 3600.0  # platforms limit the length of one wait
+# The time that a poll gets for each failure of `resign_after`. A client that retries takes minutes.
+_FAILURE_S = 30.0
 _LOSSES = ("LOST", "NOT_LEADER", "FENCED")
 
 
@@ -148,6 +150,7 @@ class Supervisor:
         "_lock",
         "_run",
         "_slow_failures",
+        "_wasted",
         "is_hung",
         "policy",
         "resume_at",
@@ -167,6 +170,7 @@ class Supervisor:
         self._cancel_timer: Callable[[], None] | None = None
         self._awaited_since: float | None = None
         self._failures = 0  # in a row
+        self._wasted = 0.0  # how long those calls have gone on without progress, in all
         # A bad row must not pass the leadership around for ever, but a new member may do better.
         self._handed_over_to: set[str] | None = None
         self._is_failing = False
@@ -286,7 +290,7 @@ class Supervisor:
         return max(self._delay, self.policy.interval or 0.0)
 
     def _failed(self, run: Run, error: BaseException) -> float | None:
-        self._count_failure(now() - run.began_at)
+        self._count_failure(run, now() - run.began_at)
         self.resume_at = now() + self._delay
         self._host.report_error(error, self._pause())
         self._tell_working()
@@ -294,7 +298,7 @@ class Supervisor:
 
     def _after_failure(self) -> float | None:
         policy = self.policy
-        is_too_many = policy.resign_after is not None and self._failures >= policy.resign_after
+        is_too_many = self._has_failed_enough()
         may_resign = is_too_many and not self._has_tried_all() and not self._host.has_running_jobs()
         if may_resign and (policy.resigns_alone or not self._host.is_alone()):
             if policy.interval:
@@ -303,21 +307,28 @@ class Supervisor:
             return None
         return self._pause()
 
+    def _has_failed_enough(self) -> bool:
+        if (limit := self.policy.resign_after) is None:
+            return False
+        is_slow = self.policy.interval is not None and self._wasted >= limit * _FAILURE_S
+        return self._failures >= (min(limit, 2) if is_slow else limit)
+
     def _has_tried_all(self) -> bool:
         return self._handed_over_to is not None and self._host.rivals() <= self._handed_over_to
 
     def _stall(self, run: Run, timeout: float) -> None:
         run.stalled_at = now()
-        self._count_failure(run.progressed_at - run.began_at)  # silence is no long run
+        self._count_failure(run, run.progressed_at - run.began_at)  # silence is no long run
         self._host.report_stall(timeout, self._pause())
         self._tell_working()
         self._host.abort()
 
-    def _count_failure(self, worked_for: float) -> None:
+    def _count_failure(self, run: Run, worked_for: float) -> None:
         policy = self.policy
         self._slow_failures.ended(now(), has_failed=True)
         if worked_for >= policy.reset_after and not policy.interval:
             self._failures, self._delay = 0, 0.0
+        self._wasted = now() - run.progressed_at + (self._wasted if self._failures else 0.0)
         self._failures += 1
         self._is_failing = self._failures >= policy.failing_after
         self._delay = min(max(2 * self._delay, policy.restart_delay), policy.max_restart_delay)

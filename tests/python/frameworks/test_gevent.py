@@ -156,6 +156,11 @@ IN_OUR_GREENLETS = {
     "keys": "group = Partitions(name + '-group', url=url, partitions=1); group.start(); "
     "threading.Thread(target=group.run_keys, args=(bool,), "
     "kwargs={'keys': lambda: signalled() or []}, daemon=True).start()",
+    "transport": "Election(name + '-voter', url='host:a,b?self=a', transport=signalled)"
+    ".start(wait=False)",
+    "persist": "from types import SimpleNamespace; "
+    "saver = SimpleNamespace(send=lambda *_: None, persist=signalled, restore=lambda: None); "
+    "Election(name + '-voter', url='host:a?self=a', transport=saver).start(wait=False)",
     "scheduler": "election.every('job', 0.05, bool, retry=True); "
     "agenda = election._periods._agenda; step = agenda.step; "
     "agenda.step = lambda: signalled() or step()",
@@ -169,6 +174,14 @@ def test_what_a_signal_handler_raises_in_our_greenlets_reaches_the_main_one(prog
     interrupts = programs(code, "memory:", name, str(signal.SIGINT.value))
     assert exits.line() == "SystemExit stopped"
     assert interrupts.line() == "KeyboardInterrupt stopped"
+
+
+def test_so_does_what_it_raises_in_a_call_for_credentials(programs, shared_redis, name):
+    credentials = "lambda: signalled() or ('default', 'any')"
+    statement = f"Election(name + '-2', url=url, credentials={credentials}).start(wait=False)"
+    code = PATCHED + SIGNALLED.replace("{statement}", statement)
+    program = programs(code, shared_redis.url, name, str(signal.SIGTERM.value))
+    assert program.line() == "SystemExit stopped"
 
 
 @pytest.mark.parametrize(

@@ -1,9 +1,12 @@
 /* Closes handles. It decides how long the caller waits for the backend to hear of that. */
 #include "runtime/close.h"
 
+#include "base/digits.h"
 #include "os/clock.h"
 #include "os/thread.h"
 #include "runtime/election.h"
+
+#include <string.h>
 
 static int detach(void *argument)
 {
@@ -34,19 +37,45 @@ static bool wait_until_quiet(irx_election *e, const struct timespec *until)
     return is_quiet;
 }
 
+/* The stores for which a close has just waited in vain. Two that share a slot displace each other,
+ * which only costs a further wait. */
+enum { HUNG_STORES = 16 };
+static struct {
+    _Atomic uint64_t store;
+    _Atomic int64_t until_ns;
+} hung[HUNG_STORES];
+
+static uint64_t store_of(const irx_election *e)
+{
+    return irx__fnv1a(IRX__FNV1A, e->url->shown, strlen(e->url->shown));
+}
+
+static bool is_hung(uint64_t store)
+{
+    return atomic_load(&hung[store % HUNG_STORES].store) == store &&
+           irx__clock_boot_ns() < atomic_load(&hung[store % HUNG_STORES].until_ns);
+}
+
+static void note_hung(uint64_t store)
+{
+    atomic_store(&hung[store % HUNG_STORES].store, store);
+    atomic_store(&hung[store % HUNG_STORES].until_ns,
+                 irx__clock_boot_ns() + IRX__RELEASE_LIMIT_MS * INT64_C(1000000));
+}
+
 /* A missed release can leave an election leaderless for its timeout, so a leader waits longer than
- * others. Once one has waited in vain, those closed right after it do not: a process with many
- * elections on a hung store would take that long for each batch. */
+ * others. Once one has waited in vain, those of its store that are closed right after it do not: a
+ * process with many elections on a hung store would take that long for each batch. */
 static void close_batch(irx_election *const *elections, size_t count)
 {
-    static _Atomic int64_t hurry_until_ns;
-    const bool hurries = irx__clock_boot_ns() < atomic_load(&hurry_until_ns);
     const struct timespec soon = irx__clock_wait_until(IRX__CLOSE_LIMIT_MS);
     const struct timespec late = irx__clock_wait_until(IRX__RELEASE_LIMIT_MS);
     bool leads[IRX__CLOSE_BATCH];
+    bool hurries[IRX__CLOSE_BATCH];
     for (size_t i = 0; i < count; i++) {
         irx_election *e = elections[i];
         leads[i] = e && !atomic_load(&e->forked) && ask_to_close(e);
+        hurries[i] = e && is_hung(store_of(e));
     }
     for (size_t i = 0; i < count; i++) {
         irx_election *e = elections[i];
@@ -57,9 +86,9 @@ static void close_batch(irx_election *const *elections, size_t count)
             irx__election_release(e, true);
             continue;
         }
-        if (!wait_until_quiet(e, leads[i] && !hurries ? &late : &soon) && (leads[i] || hurries)) {
-            atomic_store(&hurry_until_ns,
-                         irx__clock_boot_ns() + IRX__RELEASE_LIMIT_MS * INT64_C(1000000));
+        const bool is_quiet = wait_until_quiet(e, leads[i] && !hurries[i] ? &late : &soon);
+        if (!is_quiet && (leads[i] || hurries[i])) {
+            note_hung(store_of(e));
         }
         irx__loop_call(e->loop, detach, e);
         irx__runtime_leave(e);

@@ -103,7 +103,8 @@ describe('with PostgreSQL', () => {
       providers: [Invoices],
     });
     const database = app.get<DataSource>(getDataSourceToken());
-    await database.query(`${sql.postgres}; CREATE TABLE invoices (number integer)`);
+    await database.query(`CREATE TABLE invoices (number integer);
+      CREATE SCHEMA interrex; SET LOCAL search_path = interrex; ${sql.postgres}`);
     const election = app.get<TestElection>(getElectionToken());
     const invoices = app.get(Invoices);
     // The first call is held up until a later leader has written.

@@ -56,6 +56,15 @@ function ofPage(section) {
   return [...text.matchAll(/^```sql\n(.*?)^```$/gms)].map(([, statements]) => statements);
 }
 
+/** Runs the page's command for PostgreSQL, whose database is called app there. */
+function installByPage() {
+  const [command] = /^interrex fence postgres .*$/m.exec(page);
+  const programs = `interrex() { printf %s "$FENCE"; }; psql() { shift; "$PSQL" -v ON_ERROR_STOP=1 "$URL" "$@"; }`;
+  const { psql: PSQL, url: URL } = postgres.server;
+  const env = { ...process.env, FENCE: sql.postgres, PSQL, URL };
+  return promisify(execFile)('bash', ['-c', `${programs}; ${command}`], { env });
+}
+
 for (const [kind, start] of Object.entries(databases)) {
   describe(`the fence of ${kind}`, () => {
     let server;
@@ -137,6 +146,7 @@ for (const [kind, start] of Object.entries(databases)) {
 
     it('by the triggers of the page, whoever has no token or an old one writes nothing', async (t) => {
       const section = kind === 'mysql' ? 'MySQL' : 'PostgreSQL';
+      if (kind === 'postgres') await installByPage();
       await client.query('CREATE TABLE invoices (id int PRIMARY KEY, paid boolean)');
       for (const statements of ofPage(section)) await client.query(statements);
       const writer = await another(t);
@@ -167,12 +177,14 @@ for (const [kind, start] of Object.entries(databases)) {
 describe('the recipe of the page', () => {
   const recipe = (start) => start + page.split(`\n${start}`)[1].split('```')[0];
   const count = () => postgres.server.say('SELECT count FROM recipe.stock');
-  const OPTIONS = '-c search_path=recipe,app';
-  const SUCCESSOR = `SELECT interrex_fence('stock', '${token(Number.MAX_SAFE_INTEGER)}')`;
-  const restock = () =>
-    postgres.server.say(`${sql.postgres};
-      TRUNCATE interrex_fences; DROP SCHEMA IF EXISTS recipe CASCADE; CREATE SCHEMA recipe;
+  const OPTIONS = '-c search_path=recipe';
+  const SUCCESSOR = `SELECT interrex.interrex_fence('stock', '${token(Number.MAX_SAFE_INTEGER)}')`;
+  async function restock() {
+    await installByPage();
+    await postgres.server.say(`TRUNCATE interrex.interrex_fences;
+      DROP SCHEMA IF EXISTS recipe CASCADE; CREATE SCHEMA recipe;
       CREATE TABLE recipe.stock AS SELECT 1 AS id, 10 AS count`);
+  }
 
   it('in Node.js sells in leader work and under a lock, until a successor has written', async (t) => {
     await restock();
@@ -184,7 +196,7 @@ describe('the recipe of the page', () => {
     const election = await started(t, { name: freshName(), url: 'memory:' });
     await election.runOnce('sale', 1, () => sell(client, 1));
     await assert.rejects(sell(client, 1), TypeError);
-    await client.query('TRUNCATE interrex_fences'); // a lock has terms of its own
+    await client.query('TRUNCATE interrex.interrex_fences'); // a lock has terms of its own
     await election.withLock('stock', () => sell(client, 1));
     assert.equal(await count(), '8');
     await client.query(SUCCESSOR);

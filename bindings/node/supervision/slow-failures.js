@@ -1,6 +1,5 @@
 'use strict';
-// Notices work whose every call fails, but so late that its supervisor takes each call for a recovery, as with a connect
-// timeout. It only reports a problem: restarts, placement and metrics do not depend on it.
+// Notices work whose every call fails, but late, as with a connect timeout or a client that keeps retrying.
 
 /** @import { Clock } from './supervisor.js' */
 /** @import { Policy, Task } from './supervisor-types.js' */
@@ -10,7 +9,13 @@ const FAILURES_MIN = 3;
 const HEALTHY_MS = 300_000;
 /** Failures count across leaderships, unless there was no call for this long. */
 const FORGOTTEN_MS = 1_800_000;
+/** The time that a poll gets for each failure of `resignAfter`. */
+const FAILURE_MS = 30_000;
 
+/**
+ * For work whose supervisor takes each such call for a recovery. It only reports a problem: restarts, placement and metrics
+ * do not depend on it.
+ */
 class SlowFailures {
   #policy;
   #task;
@@ -87,4 +92,31 @@ class SlowFailures {
   }
 }
 
-module.exports = { FAILURES_MIN, SlowFailures };
+/** For a poll, whose failures count however long they take. Slow ones make it hand over after fewer. */
+class SlowPasses {
+  #limit;
+  #clock;
+  #progressedAt = 0;
+  /** How long the failed passes in a row have gone on without progress, in all. */
+  #wasted = 0;
+
+  /** @param {Policy} policy @param {Clock} clock */
+  constructor(policy, clock) {
+    this.#limit = policy.resignAfter * FAILURE_MS;
+    this.#clock = clock;
+  }
+
+  /** Also when a pass begins. */
+  progressed() {
+    this.#progressedAt = this.#clock.performance.now();
+  }
+
+  /** True if the poll should hand over. @param {number} attempt - the failures in a row, with this one */
+  failed(attempt) {
+    if (attempt === 1) this.#wasted = 0;
+    this.#wasted += this.#clock.performance.now() - this.#progressedAt;
+    return attempt > 1 && this.#wasted >= this.#limit;
+  }
+}
+
+module.exports = { FAILURES_MIN, SlowFailures, SlowPasses };

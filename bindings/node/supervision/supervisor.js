@@ -11,7 +11,7 @@ const { isEnding, isInterruption } = require('./interruption.js');
 const { Scope } = require('../election/leadership.js');
 const { asNumber } = require('../common/settings.js');
 const { abortedOr, onAbort } = require('../common/signals.js');
-const { SlowFailures } = require('./slow-failures.js');
+const { SlowFailures, SlowPasses } = require('./slow-failures.js');
 
 /** @import { Leadership } from '../index.js' */
 /** @import { Policy, Problem, Task } from './supervisor-types.js' */
@@ -25,7 +25,6 @@ const { SlowFailures } = require('./slow-failures.js');
  * @property {'running' | 'stalled' | 'abandoned' | 'returned'} state
  * @property {Set<() => void>} waiters - told of each change of state
  * @property {boolean} hasSucceeded
- * @property {number} [progressedAt] - when a poll's pass began, or last made progress
  * @property {boolean} [isLong] - a poll's pass has lasted `resetAfter`
  * @property {number} [holdFor] - how long a hung pass keeps a leadership that has come back
  * @property {NodeJS.Timeout} [deadline] - for progress, or for the return of a stalled call
@@ -34,8 +33,6 @@ const { SlowFailures } = require('./slow-failures.js');
 
 /** Node.js fires a longer timer at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
-/** The time that a poll gets for each failure of `resignAfter`. A client that retries takes minutes to fail. */
-const FAILURE_MS = 30_000;
 
 /** @type {Policy} */
 const DEFAULTS = {
@@ -68,6 +65,8 @@ class Supervisor {
   #clock;
   /** @type {SlowFailures | undefined} */
   #slowFailures;
+  /** @type {SlowPasses | undefined} */
+  #slowPasses;
   /** @type {Call | null} Until the handler has returned. */
   #call = null;
   #delay = 0;
@@ -79,8 +78,6 @@ class Supervisor {
   #failures = 0;
   /** Those of them since the last progress. */
   #fruitless = 0;
-  /** How long a poll's failed passes have gone on without progress, in all. */
-  #wasted = 0;
   /** @type {(() => void) | null} While the work counts as failing: stops watching for the leadership's end. */
   #failing = null;
   /** A call that should have returned keeps the next one from starting. */
@@ -103,14 +100,13 @@ class Supervisor {
     this.#policy = policy;
     this.#task = task;
     this.#clock = clock;
-    // A poll's failures count however long they take.
-    if (task.noteFailing && !policy.interval)
-      this.#slowFailures = new SlowFailures(policy, task, clock);
+    if (policy.interval) this.#slowPasses = new SlowPasses(policy, clock);
+    else if (task.noteFailing) this.#slowFailures = new SlowFailures(policy, task, clock);
   }
 
   /** Resolves when the handler has done its work, or will not be called again under this leadership. @param {Leadership} leadership */
   async supervise(leadership) {
-    this.#failures = this.#fruitless = this.#wasted = 0;
+    this.#failures = this.#fruitless = 0;
     if (!this.#policy.keepsDelay) {
       this.#delay = 0;
       this.endPause();
@@ -159,13 +155,11 @@ class Supervisor {
     };
     this.#call = call;
     this.#slowFailures?.began();
+    this.#slowPasses?.progressed();
     // Under a progressTimeout, a call that merely lasts may be stalling.
     if (progressTimeout) call.deadline = this.#after(progressTimeout, () => this.#stalled(call));
     else this.#awaitRecovery(call);
-    if (interval) {
-      call.progressedAt = this.#clock.performance.now();
-      call.recovery = [this.#after(resetAfter, () => (call.isLong = true))];
-    }
+    if (interval) call.recovery = [this.#after(resetAfter, () => (call.isLong = true))];
     const changed = changeOf(call);
     void this.#invoke(call, onProgress);
     await changed;
@@ -269,7 +263,7 @@ class Supervisor {
     call.deadline?.refresh();
     if (cause !== WRITE) this.#task.progressed?.();
     if (this.#policy.interval) {
-      call.progressedAt = this.#clock.performance.now();
+      this.#slowPasses?.progressed();
       // A pass that adds the same job and then fails, again and again, makes progress each time.
       if (call.isLong) this.#recovered(call.leadership);
       return;
@@ -320,9 +314,7 @@ class Supervisor {
       this.#update();
     }
     const attempt = ++this.#failures;
-    const progressedAt = this.#call?.progressedAt;
-    if (progressedAt !== undefined) this.#wasted += this.#clock.performance.now() - progressedAt;
-    const isTooSlow = attempt > 1 && this.#wasted >= resignAfter * FAILURE_MS;
+    const isTooSlow = this.#slowPasses?.failed(attempt);
     const next = attempt >= resignAfter || isTooSlow ? this.#afterTooMany() : 'restart';
     this.#report({ kind, error, leadership, failure: { attempt, delay, next } });
     if (next !== 'resign') return;
@@ -351,7 +343,7 @@ class Supervisor {
   /** @param {Leadership} leadership */
   #recovered(leadership) {
     if (isEnding(leadership)) return;
-    this.#failures = this.#fruitless = this.#wasted = this.#delay = 0;
+    this.#failures = this.#fruitless = this.#delay = 0;
     this.#handedOverTo = undefined;
     this.#stopFailing();
     this.#task.recovered?.(leadership);

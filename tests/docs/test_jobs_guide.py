@@ -25,7 +25,7 @@ UNSET = {
     "time_limit": "a day, if the run holds up a tick",
     "overlap": "'wait'",
     "catch_up": "as retry",
-    "time_zone": "UTC, but required in NestJS",
+    "time_zone": "UTC; NestJS requires it if the expression depends on the zone",
 }
 
 # For each event, its two cells. Each sentence has the rows that prove it, with their runs.

@@ -213,6 +213,14 @@ int irx_election_resign(irx_election *e)
     return failed ? failed : give_up(e, (irx_id){0, 0});
 }
 
+int irx__pass_on(irx_election *e)
+{
+    pthread_mutex_lock(&e->lock);
+    const irx_id successor = irx__roster_next_in_line(e);
+    pthread_mutex_unlock(&e->lock);
+    return give_up(e, successor);
+}
+
 static bool is_other_candidate(irx_election *e, irx_id session)
 {
     irx__roster_complete(e);

@@ -3,6 +3,7 @@
  * members. */
 #include "base/utf8.h"
 #include "engine/member.h"
+#include "engine/preference.h"
 #include "engine/rank.h"
 #include "medium/seat.h"
 #include "os/clock.h"
@@ -171,6 +172,27 @@ bool irx__roster_is_urgent(irx_election *e)
                  (!own || irx__ranks_before(row, own, e->roster.table->metas));
     }
     return ahead < e->departures + WATCHERS;
+}
+
+irx_id irx__roster_next_in_line(const irx_election *e)
+{
+    const irx_member *own = irx__roster_find(e, e->session);
+    const irx_member *next = nullptr;
+    bool has_one_ahead = false;
+    for (size_t i = 0; own && i < e->roster.count; i++) {
+        const irx_member *row = &e->roster.members[i];
+        const char *metas = e->roster.table->metas;
+        if (row == own || !row->candidate ||
+            irx__preference_is_idle(irx__preference_of(row, metas))) {
+            continue;
+        }
+        if (irx__ranks_before(row, own, metas)) {
+            has_one_ahead = true;
+        } else if (!next || irx__ranks_before(row, next, metas)) {
+            next = row;
+        }
+    }
+    return next && has_one_ahead ? next->session : (irx_id){0, 0};
 }
 
 const irx_member *irx__roster_find(const irx_election *e, irx_id session)

@@ -294,6 +294,28 @@ static void who_resigns_alone_leads_again(void **state)
     irx_election_close(e);
 }
 
+/* Each leads for longer than its predecessor rests, as when its work takes long to fail. */
+static void failed_work_gives_each_candidate_a_turn(void **state)
+{
+    (void)state;
+    enum { COUNT = 4, TIMEOUT_MS = 1500 };
+    irx_election *members[COUNT];
+    for (int i = 0; i < COUNT; i++) {
+        members[i] = open_election("memory:leading", "turns", "heartbeat_ms", "50", "timeout_ms",
+                                   "1500", NULL);
+        irx_election_start(members[i]);
+        (i == 0 ? await_leading : await_following)(members[i]);
+    }
+    for (int i = 0; i < COUNT; i++) {
+        sleep_ms(i > 0 ? 2 * TIMEOUT_MS : 0);
+        assert_int_equal(irx_election_resign_after_jobs(members[i]), 0);
+        await_leading(members[(i + 1) % COUNT]);
+    }
+    for (int i = 0; i < COUNT; i++) {
+        irx_election_close(members[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -305,6 +327,7 @@ int main(void)
         cmocka_unit_test(no_work_outlives_a_graceful_end),
         cmocka_unit_test(a_transfer_goes_where_it_is_sent),
         cmocka_unit_test(who_resigns_alone_leads_again),
+        cmocka_unit_test(failed_work_gives_each_candidate_a_turn),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -269,15 +269,18 @@ bool irx_election_has_running_jobs(irx_election *e)
 /* The ledger's lock keeps a run from starting between the check and the resignation. */
 int irx_election_resign_after_jobs(irx_election *e)
 {
-    irx__jobs *jobs = irx__enter(e) == 0 ? irx__feature_state(e, IRX__FEATURE_JOBS) : NULL;
-    if (!jobs) {
-        return irx_election_resign(e);
+    int failed = irx__enter(e);
+    if (failed) {
+        return failed;
     }
-    int failed = 0;
+    irx__jobs *jobs = irx__feature_state(e, IRX__FEATURE_JOBS);
+    if (!jobs) {
+        return irx__pass_on(e);
+    }
     pthread_mutex_lock(&jobs->lock);
     const irx__tick_facts facts = irx__jobs_leadership(e);
     if (!facts.leads || !irx__ticks_has_run(jobs->ticks, facts.token.term)) {
-        failed = irx_election_resign(e);
+        failed = irx__pass_on(e);
     } else if (jobs->resigning_term != facts.token.term) {
         jobs->resigning_term = facts.token.term;
         irx__recorder_add(&e->recorder, facts.wall_ms * 1000000,

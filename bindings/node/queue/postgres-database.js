@@ -152,7 +152,7 @@ class Database {
   #missing(what, { fences: [schema = `"${this.#backend.schema}"`] }, cause) {
     return refused(
       `the queue's database has ${what}, so no job was added. As the database's owner, run: npx interrex fence postgres | ` +
-        `psql "$DATABASE_URL" -1 -c 'SET LOCAL search_path = ${schema}' -f -`,
+        `psql "$DATABASE_URL" -v ON_ERROR_STOP=1 -1 -c 'SET LOCAL search_path = ${schema}' -f -`,
       cause,
     );
   }

@@ -56,10 +56,10 @@ function ofPage(section) {
   return [...text.matchAll(/^```sql\n(.*?)^```$/gms)].map(([, statements]) => statements);
 }
 
-/** Runs the page's command for PostgreSQL, whose database is called app there. */
+/** Runs the page's command for PostgreSQL, whose database is called app there. `interrex fence` is imitated by its SQL. */
 function installByPage() {
   const [command] = /^interrex fence postgres .*$/m.exec(page);
-  const programs = `interrex() { printf %s "$FENCE"; }; psql() { shift; "$PSQL" -v ON_ERROR_STOP=1 "$URL" "$@"; }`;
+  const programs = `interrex() { printf %s "$FENCE"; }; psql() { shift; "$PSQL" "$URL" "$@"; }`;
   const { psql: PSQL, url: URL } = postgres.server;
   const env = { ...process.env, FENCE: sql.postgres, PSQL, URL };
   return promisify(execFile)('bash', ['-c', `${programs}; ${command}`], { env });

@@ -184,7 +184,7 @@ class Database:
         return ConfigError(
             f"the queue's database has {what}, so no job was added. As the database's owner, run: "
             'interrex fence postgres | psql "$DATABASE_URL" '
-            f"-1 -c 'SET LOCAL search_path = {schema}' -f -",
+            f"-v ON_ERROR_STOP=1 -1 -c 'SET LOCAL search_path = {schema}' -f -",
             "CONFIG",
         )
 

@@ -328,8 +328,8 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    * Calls `fn` as soon as this member leads, and again `interval` milliseconds after each pass has ended. Every member makes
    * the same call. Passes never overlap, a shutdown waits for one up to `drainLimit`, and its fenced adds belong to its term.
    *
-   * A failure is an `error` event. After `resignAfter` failures in a row the member hands over, but only once until a pass
-   * succeeds on it or another candidate joins. `progressTimeout` is five minutes by default.
+   * A failure is an `error` event. After `resignAfter` failures in a row the member hands over, ever more rarely
+   * while no pass succeeds on it. `progressTimeout` is five minutes by default.
    *
    * @example election.poll('reminders', 1000, async () => { for (const it of await due()) await remind(it); });
    */

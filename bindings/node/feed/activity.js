@@ -8,6 +8,8 @@ const HUNG_MS = 30_000;
 const SETTLED_MS = 1000;
 
 class Activity {
+  /** Its calls keep failing after a silence, which is then no sign of a recovery. */
+  failsSlowly = false;
   #report;
   #hungAfter;
   #forgetFailures;
@@ -73,7 +75,8 @@ class Activity {
     if (isSilent) {
       if (this.#report.state.reportsIdleness) return this.#report.noteHang(this.#hungAfter);
       this.#report.note({ lag: null });
-      this.#report.noteRecovery(); // a source that never reports has no other way to show it
+      // A source that never reports has no other way to show it.
+      if (!this.failsSlowly) this.#report.noteRecovery();
     } else if (this.#idleAt) {
       this.#report.noteCaughtUp(this.#idleAt);
       if (now - this.#startedAt >= SETTLED_MS) this.#report.noteRecovery();

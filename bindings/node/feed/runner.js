@@ -54,6 +54,7 @@ class Runner {
         name: 'its source',
         call: this.#work.callOf((leadership) => this.#run(leadership)),
         progressed: () => activity.noteReport(),
+        noteFailing: (isFailing) => (activity.failsSlowly = isFailing),
         report: (problem) => this.#reportProblem(problem),
       },
     );
@@ -216,7 +217,7 @@ class Runner {
     report.noteError(trouble, false);
     report.publish();
     this.#work.failed();
-    this.#work.resign({ afterJobs: false });
+    this.#work.resign({ afterJobs: true });
     this.#warn(', and moves to another instance', trouble, silence, 1);
   }
 

@@ -56,7 +56,7 @@ export interface FeedOptions {
   restartDelay?: number | string | undefined;
   /** The longest delay. Default 10,000, or `restartDelay` if that is longer. */
   maxRestartDelay?: number | string | undefined;
-  /** Hand the feed to another instance after this many consecutive failures. Default 5; `Infinity` never does. */
+  /** Hand the feed to another instance after this many consecutive failures, or fewer slow ones. Default 5; `Infinity` never does. */
   resignAfter?: number | string | undefined;
   /** A run that lasts this long resets the failures and the delay, as a stored event does. Default 60,000. */
   resetAfter?: number | string | undefined;

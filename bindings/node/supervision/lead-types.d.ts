@@ -21,7 +21,7 @@ export interface SupervisionOptions {
   maxRestartDelay?: number | string | undefined;
   /**
    * Resign after this many consecutive failures, if another instance can lead and no job is running. Default 5; `Infinity` never resigns.
-   * A poll also resigns once two or more have taken this many times 30 s without progress.
+   * Two or more suffice once they have taken this many times 30 s without progress, whatever `resetAfter` is.
    */
   resignAfter?: number | string | undefined;
   /** A run that lasts this long resets the failure count and the delay; a poll's pass must still make progress then. Default 60,000. */

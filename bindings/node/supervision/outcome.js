@@ -9,7 +9,7 @@ const WHY_IT_STAYS = {
   restart: '',
   stay: ' because no other instance can lead',
   defer: ' because resigning would abort a running job',
-  keep: ' because this instance has already handed over for it',
+  keep: ' because this instance has already handed over for it a short while ago',
 };
 
 /** The text that follows "failed". @param {Problem} problem */

@@ -33,7 +33,8 @@ class Poll {
   #supervisor;
   #withdraw;
   #isStopped = false;
-  #isWorking = true;
+  /** @type {Set<string>} Why the poll is reported as failing. */
+  #troubles = new Set();
   /** @type {((pass: Promise<unknown>) => void)[]} Those who asked for the next pass. */
   #waiting = [];
 
@@ -55,7 +56,8 @@ class Poll {
           return result;
         },
         hold: (leadership) => (this.#isStopped ? null : work.hold(leadership)),
-        noteWorking: (isWorking) => this.#noteWorking(isWorking || this.#isStopped),
+        noteWorking: (isWorking) => this.#noteTrouble('failures', !isWorking),
+        noteFailing: (isFailing) => this.#noteTrouble('slow failures', isFailing),
         report: (problem) => {
           work.onError(problem.error, 'leader', name);
           task.report(problem);
@@ -85,15 +87,19 @@ class Poll {
     this.#isStopped = true;
     this.#supervisor.endPause();
     for (const resolve of this.#waiting.splice(0)) resolve(Promise.resolve());
-    this.#noteWorking(true);
+    for (const trouble of this.#troubles) this.#noteTrouble(trouble, false);
     this.#withdraw();
     return this.#supervisor.finished();
   }
 
-  /** @param {boolean} isWorking */
-  #noteWorking(isWorking) {
-    if (isWorking !== this.#isWorking) this.#work.noteWorking(this.#name, isWorking);
-    this.#isWorking = isWorking;
+  /** @param {string} trouble @param {boolean} isPresent */
+  #noteTrouble(trouble, isPresent) {
+    if (!isPresent) {
+      if (this.#troubles.delete(trouble)) this.#work.noteWorking(this.#name, true);
+    } else if (!this.#isStopped) {
+      this.#troubles.add(trouble);
+      this.#work.noteWorking(this.#name, false);
+    }
   }
 }
 

@@ -1,21 +1,18 @@
 'use strict';
-// Notices work whose every call fails, but late, as with a connect timeout or a client that keeps retrying.
+// Notices work whose every call fails, but late, as with a connect timeout or a client that keeps retrying. Its
+// supervisor takes a long call for a recovery, so this reports the problem, and says when the work should move.
 
 /** @import { Clock } from './supervisor.js' */
 /** @import { Policy, Task } from './supervisor-types.js' */
 
 const FAILURES_MIN = 3;
-/** A call of this length has worked, however it ends. */
+/** A call that goes on this long after its last progress has worked, however it ends. */
 const HEALTHY_MS = 300_000;
 /** Failures count across leaderships, unless there was no call for this long. */
 const FORGOTTEN_MS = 1_800_000;
-/** The time that a poll gets for each failure of `resignAfter`. */
+/** The time that work gets for each failure of `resignAfter`. */
 const FAILURE_MS = 30_000;
 
-/**
- * For work whose supervisor takes each such call for a recovery. It only reports a problem: restarts, placement and metrics
- * do not depend on it.
- */
 class SlowFailures {
   #policy;
   #task;
@@ -42,6 +39,11 @@ class SlowFailures {
     if (this.#isReported) this.#withdrawAfter(this.#recoveryTime());
   }
 
+  /** Only the time since the last progress makes a failure slow. */
+  progressed() {
+    if (this.#beganAt !== null) this.#beganAt = this.#clock.performance.now();
+  }
+
   /** @param {boolean} hasFailed */
   ended(hasFailed) {
     if (this.#beganAt === null) return;
@@ -54,6 +56,11 @@ class SlowFailures {
     // The first call may have worked for most of its time, so the second replaces it.
     this.#longest = ++this.#count <= 2 ? lasted : Math.max(this.#longest, lasted);
     this.#report(this.#count >= FAILURES_MIN);
+  }
+
+  /** Whether they have taken as long as `resignAfter` failures may. */
+  areTooMany() {
+    return this.#count > 1 && this.#count * this.#longest >= this.#policy.resignAfter * FAILURE_MS;
   }
 
   recovered() {
@@ -92,31 +99,4 @@ class SlowFailures {
   }
 }
 
-/** For a poll, whose failures count however long they take. Slow ones make it hand over after fewer. */
-class SlowPasses {
-  #limit;
-  #clock;
-  #progressedAt = 0;
-  /** How long the failed passes in a row have gone on without progress, in all. */
-  #wasted = 0;
-
-  /** @param {Policy} policy @param {Clock} clock */
-  constructor(policy, clock) {
-    this.#limit = policy.resignAfter * FAILURE_MS;
-    this.#clock = clock;
-  }
-
-  /** Also when a pass begins. */
-  progressed() {
-    this.#progressedAt = this.#clock.performance.now();
-  }
-
-  /** True if the poll should hand over. @param {number} attempt - the failures in a row, with this one */
-  failed(attempt) {
-    if (attempt === 1) this.#wasted = 0;
-    this.#wasted += this.#clock.performance.now() - this.#progressedAt;
-    return attempt > 1 && this.#wasted >= this.#limit;
-  }
-}
-
-module.exports = { FAILURES_MIN, SlowFailures, SlowPasses };
+module.exports = { FAILURES_MIN, SlowFailures };

@@ -10,12 +10,12 @@ export interface Policy {
   readonly resetAfter: number;
   /** The delay outlasts a leadership, so that members that all fail cannot pass it around in a tight loop. */
   readonly keepsDelay: boolean;
-  /** The work is given up after this many consecutive failures in one leadership, or after fewer slow ones of a poll. */
+  /** The work is given up after this many consecutive failures in one leadership, or after fewer slow ones. */
   readonly resignAfter: number;
   readonly progressTimeout: number | undefined;
   /**
-   * Makes it a poll: the handler is called again this long after each call, and its failures move the leadership only once
-   * until a call succeeds or a candidate joins. Progress then ends the count of failures only in a call that has lasted
+   * Makes it a poll: the handler is called again this long after each call, and its failures move the leadership ever more
+   * rarely. Progress then ends the count of failures only in a call that has lasted
    * `resetAfter`.
    */
   readonly interval: number | undefined;
@@ -54,7 +54,7 @@ export interface Problem {
     readonly delay: number;
     /**
      * `stay` is a restart where the member would resign if another could lead, `defer` if no job were running, and `keep` if
-     * it had not resigned for this poll before.
+     * it had not resigned for this work a short while ago.
      */
     readonly next: 'restart' | 'stay' | 'defer' | 'keep' | 'resign';
   };

@@ -7,11 +7,12 @@
 const { refusal } = require('../common/arguments.js');
 const { WRITE } = require('./current.js');
 const { InterrexError } = require('../common/error.js');
+const { Handovers } = require('./handovers.js');
 const { isEnding, isInterruption } = require('./interruption.js');
 const { Scope } = require('../election/leadership.js');
 const { asNumber } = require('../common/settings.js');
 const { abortedOr, onAbort } = require('../common/signals.js');
-const { SlowFailures, SlowPasses } = require('./slow-failures.js');
+const { SlowFailures } = require('./slow-failures.js');
 
 /** @import { Leadership } from '../index.js' */
 /** @import { Policy, Problem, Task } from './supervisor-types.js' */
@@ -65,8 +66,6 @@ class Supervisor {
   #clock;
   /** @type {SlowFailures | undefined} */
   #slowFailures;
-  /** @type {SlowPasses | undefined} */
-  #slowPasses;
   /** @type {Call | null} Until the handler has returned. */
   #call = null;
   #delay = 0;
@@ -85,13 +84,8 @@ class Supervisor {
   #isWorking = true;
   /** @type {Leadership | null} The last one that was given up after failures. */
   #resigned = null;
-  /**
-   * The other candidates when a poll last handed over. One that fails everywhere, as on a bad row, must not pass the
-   * leadership around for ever, but it may work on a member that has joined since.
-   *
-   * @type {string[] | undefined}
-   */
-  #handedOverTo;
+  /** @type {Handovers | undefined} Since the work last showed that it works. */
+  #handovers;
   /** @type {Error | undefined} Made once, because its stack would cost more than the rest of a pass. */
   #passOver;
 
@@ -100,8 +94,7 @@ class Supervisor {
     this.#policy = policy;
     this.#task = task;
     this.#clock = clock;
-    if (policy.interval) this.#slowPasses = new SlowPasses(policy, clock);
-    else if (task.noteFailing) this.#slowFailures = new SlowFailures(policy, task, clock);
+    if (task.noteFailing) this.#slowFailures = new SlowFailures(policy, task, clock);
   }
 
   /** Resolves when the handler has done its work, or will not be called again under this leadership. @param {Leadership} leadership */
@@ -130,7 +123,9 @@ class Supervisor {
 
   /** The running call has done real work, so its next failure is the first. */
   forgetFailures() {
-    if (this.#call?.state === 'running' && this.#delay > 0) this.#recovered(this.#call.leadership);
+    if (this.#call?.state !== 'running') return;
+    this.#worked();
+    if (this.#delay > 0) this.#recovered(this.#call.leadership);
   }
 
   // ---- one call --------------------------------------------------------------------------------
@@ -155,7 +150,6 @@ class Supervisor {
     };
     this.#call = call;
     this.#slowFailures?.began();
-    this.#slowPasses?.progressed();
     // Under a progressTimeout, a call that merely lasts may be stalling.
     if (progressTimeout) call.deadline = this.#after(progressTimeout, () => this.#stalled(call));
     else this.#awaitRecovery(call);
@@ -174,7 +168,7 @@ class Supervisor {
       await this.#task.call(own, onProgress);
       call.hasSucceeded = call.state === 'running';
       if (call.hasSucceeded) this.#recovered(leadership);
-      if (call.hasSucceeded && !isEnding(leadership)) this.#slowFailures?.recovered();
+      if (call.hasSucceeded && !isEnding(leadership)) this.#worked();
       if (call.hasSucceeded && !isEnding(own)) this.#task.returnedEarly?.();
     } catch (error) {
       if (!isEnding(own)) this.#fail(leadership, 'error', error);
@@ -262,14 +256,16 @@ class Supervisor {
     if (call.state !== 'running' || call.draining.aborted) return;
     call.deadline?.refresh();
     if (cause !== WRITE) this.#task.progressed?.();
+    this.#slowFailures?.progressed();
     if (this.#policy.interval) {
-      this.#slowPasses?.progressed();
       // A pass that adds the same job and then fails, again and again, makes progress each time.
-      if (call.isLong) this.#recovered(call.leadership);
+      if (!call.isLong) return;
+      this.#worked();
+      this.#recovered(call.leadership);
       return;
     }
     this.#fruitless = 0;
-    this.#slowFailures?.recovered();
+    this.#worked();
     this.#stopFailing();
     this.#awaitRecovery(call);
   }
@@ -314,21 +310,33 @@ class Supervisor {
       this.#update();
     }
     const attempt = ++this.#failures;
-    const isTooSlow = this.#slowPasses?.failed(attempt);
-    const next = attempt >= resignAfter || isTooSlow ? this.#afterTooMany() : 'restart';
+    const isTooMany = attempt >= resignAfter || this.#slowFailures?.areTooMany();
+    // A bad row fails a poll everywhere, and an idle subscription that its server closes looks like slow failures.
+    const isSpaced = interval !== undefined || attempt < resignAfter;
+    const next = isTooMany ? this.#afterTooMany(isSpaced) : 'restart';
     this.#report({ kind, error, leadership, failure: { attempt, delay, next } });
     if (next !== 'resign') return;
     this.#resigned = leadership;
-    if (interval) this.#handedOverTo = this.#task.rivals?.() ?? [];
+    if (isSpaced) (this.#handovers ??= new Handovers(this.#clock)).note(this.#rivals());
     this.#task.giveUp('failures');
   }
 
-  #afterTooMany() {
+  /** @param {boolean} isSpaced */
+  #afterTooMany(isSpaced) {
     // A lone member would be re-elected at once, and would have interrupted its other leader work for nothing.
     if (this.#task.isAlone()) return 'stay';
-    const tried = this.#handedOverTo;
-    if (tried && !this.#task.rivals?.().some((id) => !tried.includes(id))) return 'keep';
+    if (isSpaced && this.#handovers?.isDue(this.#rivals()) === false) return 'keep';
     return this.#task.hasRunningJobs?.() ? 'defer' : 'resign';
+  }
+
+  #rivals() {
+    return this.#task.rivals?.() ?? [];
+  }
+
+  /** The work has succeeded or made progress, which says more than that a call has lasted. */
+  #worked() {
+    this.#slowFailures?.recovered();
+    this.#handovers = undefined;
   }
 
   /** @param {Call} call */
@@ -344,7 +352,6 @@ class Supervisor {
   #recovered(leadership) {
     if (isEnding(leadership)) return;
     this.#failures = this.#fruitless = this.#delay = 0;
-    this.#handedOverTo = undefined;
     this.#stopFailing();
     this.#task.recovered?.(leadership);
   }

@@ -110,7 +110,8 @@ def feed_queue(
     max_restart_delay : float, default 10
         The longest delay.
     resign_after : int or None, default 5
-        Hand the feed to another instance after this many consecutive failures; None never does.
+        Hand the feed to another instance after this many consecutive failures, or after fewer slow
+        ones. None never does.
     reset_after : float, default 60
         A run of this many seconds resets the failures and the delay, as a stored event does.
     progress_timeout : float, optional

@@ -16,6 +16,7 @@ class Activity:
     def __init__(
         self, report: Report, progress_timeout: float | None, forget_failures: Callable[[], None]
     ) -> None:
+        self.fails_slowly = False  # a silence is then no sign of a recovery
         self._report = report
         self._hung_after = max(_HUNG_S, progress_timeout or 0.0)
         self._forget_failures = forget_failures
@@ -68,7 +69,8 @@ class Activity:
                 self._report.note_hang(self._hung_after)
             else:
                 self._report.note(lag_ms=None)
-                self._report.note_recovery()  # a source that never reports cannot show it otherwise
+                if not self.fails_slowly:  # a source that never reports cannot show it otherwise
+                    self._report.note_recovery()
         elif self._idle_ms:
             self._report.note_caught_up(self._idle_ms)
             if now() - self._started_at >= _SETTLED_S:

@@ -64,8 +64,9 @@ class _Host(TaskHost[None]):
     def report_stall(self, timeout: float, delay: float) -> None:
         text = f"its source made no progress for {timeout:g} s (progress_timeout)"
         self._runner.report_failure(InterrexError(text, "TIMEOUT"), delay)
-        if self._runner.is_giving_up():
-            self.give_up("failures")
+
+    def note_failing(self, is_failing: bool) -> None:
+        self._runner._parts.activity.fails_slowly = is_failing
 
     def give_up(self, cause: Cause) -> None:
         self._runner.report.publish()
@@ -84,10 +85,9 @@ class _Supervisor(Supervisor):
             super().note_progress(run)
             self._failures = failures
 
-    def is_giving_up(self) -> bool:
-        return (
-            self._failures >= (self.policy.resign_after or math.inf) and not self._host.is_alone()
-        )
+    def _stall(self, run: Run, timeout: float) -> None:
+        super()._stall(run, timeout)
+        self._after_failure()
 
     def note_report(self, run: Run) -> None:
         super().note_report(run)

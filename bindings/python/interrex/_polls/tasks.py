@@ -55,6 +55,7 @@ async def _run(wait: Tasks, polls: Polls, poll: Poll) -> None:
             if host.follow():
                 await supervise(supervisor, host)
                 await host.pause(None)
+        supervisor.forget_failures()  # ends a report that would outlast the poll
 
 
 class TaskPolls(BaseElection):

@@ -46,6 +46,7 @@ def _run(wait: Threads, polls: Polls, poll: Poll) -> None:
             if host.follow():
                 supervise(supervisor, host)
                 host.pause(None)
+        supervisor.forget_failures()  # ends a report that would outlast the poll
 
 
 class ThreadPolls(BaseElection):
@@ -86,7 +87,7 @@ class ThreadPolls(BaseElection):
             Where that doubling ends; 10 s by default, or ``restart_delay`` if that is longer.
         resign_after : int or None, default 5
             The member hands over after this many failures in a row, if another can lead and no job
-            is running, but only once until a pass succeeds on it or a candidate joins. None: never.
+            is running, ever more rarely while no pass succeeds on it. None: never.
             Two failures suffice once they have taken this many times 30 s without progress.
         reset_after : float or timedelta, default 60
             A pass that still makes progress after this long resets the count of failures.

@@ -1,6 +1,6 @@
 """Notices work whose every call fails, but so late that each call passes for a recovery.
 
-It only reports a problem: restarts, placement and metrics do not depend on it.
+It reports the problem, and says when the work should move.
 """
 
 from __future__ import annotations
@@ -10,7 +10,8 @@ from collections.abc import Callable
 from typing import Protocol
 
 FAILURES_MIN = 3
-_HEALTHY_S = 300.0  # a call of this length has worked, however it ends
+_HEALTHY_S = 300.0  # a call that goes on this long after its last progress has worked
+_FAILURE_S = 30.0  # the time that work gets for each failure of `resign_after`
 _FORGOTTEN_S = 1800.0  # failures count across leaderships, unless there was no call for this long
 
 
@@ -62,6 +63,11 @@ class SlowFailures:
         if self._is_reported:
             self._withdraw_after(self._recovery_time())
 
+    def progressed(self, at: float) -> None:
+        """Only the time since the last progress makes a failure slow."""
+        if self._began_at is not None:
+            self._began_at = at
+
     def ended(self, at: float, *, has_failed: bool) -> None:
         if self._began_at is None:
             return
@@ -75,6 +81,10 @@ class SlowFailures:
             self._longest = max(self._longest, lasted) if self._count > 1 else lasted
             self._count += 1
             self._report(self._count >= FAILURES_MIN)
+
+    def are_too_many(self, resign_after: int) -> bool:
+        """Whether they have taken as long as that many failures may."""
+        return self._count > 1 and self._count * self._longest >= resign_after * _FAILURE_S
 
     def recovered(self) -> None:
         self._count = 0

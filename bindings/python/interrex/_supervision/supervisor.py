@@ -16,6 +16,7 @@ from typing import Literal, Protocol
 from interrex._common import option_values
 from interrex._errors import InterrexError
 from interrex._interrex import now
+from interrex._supervision.handovers import Handover
 from interrex._supervision.slow_failures import Reporter, SlowFailures
 
 Cause = Literal["failures", "stalled"]
@@ -23,8 +24,6 @@ Cause = Literal["failures", "stalled"]
 _POLL_S = 0.25  # while a call that should have returned is still running
 _WATCH_S = 1.0  # while a poll's pass runs, since no host tells it of a new leadership
 _LONGEST_TIMER_S = 3600.0  # platforms limit the length of one wait
-# The time that a poll gets for each failure of `resign_after`. A client that retries takes minutes.
-_FAILURE_S = 30.0
 _LOSSES = ("LOST", "NOT_LEADER", "FENCED")
 
 
@@ -45,8 +44,8 @@ class Policy:
     failing_after: int = 3
     moves_on_failure: bool = True  # to another member
     # Makes it a poll: the handler is called again this long after each call, and its failures move
-    # the leadership only once until a call succeeds or a candidate joins. Progress then ends the
-    # count of failures only in a call that has lasted `reset_after`.
+    # the leadership ever more rarely. Progress then ends the count of failures only in a call that
+    # has lasted `reset_after`.
     interval: float | None = None
 
     def __post_init__(self) -> None:
@@ -143,14 +142,13 @@ class Supervisor:
         "_cancel_timer",
         "_delay",
         "_failures",
-        "_handed_over_to",
+        "_handover",
         "_host",
         "_is_failing",
         "_is_working",
         "_lock",
         "_run",
         "_slow_failures",
-        "_wasted",
         "is_hung",
         "policy",
         "resume_at",
@@ -170,9 +168,7 @@ class Supervisor:
         self._cancel_timer: Callable[[], None] | None = None
         self._awaited_since: float | None = None
         self._failures = 0  # in a row
-        self._wasted = 0.0  # how long those calls have gone on without progress, in all
-        # A bad row must not pass the leadership around for ever, but a new member may do better.
-        self._handed_over_to: set[str] | None = None
+        self._handover: Handover | None = None  # since the work last showed that it works
         self._is_failing = False
         self._is_working = True  # as the host was last told
 
@@ -180,8 +176,7 @@ class Supervisor:
         """Note that the handler is about to be called."""
         with self._lock:
             run = self._run = Run(self)
-            if not self.policy.interval:  # a poll's failures count however long they take
-                self._slow_failures.began(run.began_at)
+            self._slow_failures.began(run.began_at)
             self._set_timer(self._next_deadline(run))
             return run
 
@@ -212,7 +207,7 @@ class Supervisor:
                 self._recover()
                 return self.policy.interval
             if not was_told_to_end:
-                self._slow_failures.recovered()
+                self._worked()
             if not was_told_to_end or now() - run.began_at >= self.policy.reset_after:
                 self._delay = 0.0
             return None
@@ -232,12 +227,13 @@ class Supervisor:
         with self._lock:
             if run is self._run and not run.is_aborted:
                 run.progressed_at = now()
+                self._slow_failures.progressed(run.progressed_at)
                 if self.policy.interval:
                     # A pass that adds the same job and then fails makes progress each time.
                     if run.progressed_at - run.began_at >= self.policy.reset_after:
                         self._recover()
                     return
-                self._slow_failures.recovered()
+                self._worked()
                 self._failures, self._is_failing = 0, False
                 self._tell_working()
 
@@ -249,6 +245,19 @@ class Supervisor:
         """Note that the running call has done real work, so that its next failure is the first."""
         with self._lock:
             self._failures, self._delay = 0, 0.0
+            self._worked()
+
+    def is_giving_up(self) -> bool:
+        """Whether the failures so far move the work."""
+        policy, host = self.policy, self._host
+        if (limit := policy.resign_after) is None:
+            return False
+        if self._failures < limit and not self._slow_failures.are_too_many(limit):
+            return False
+        last = self._handover
+        if last and self._is_spaced() and not last.allows(now(), host.rivals()):
+            return False
+        return not host.has_running_jobs() and (policy.resigns_alone or not host.is_alone())
 
     def check(self) -> None:
         """Act on the deadlines of the running call. A host that sees a new leadership calls too."""
@@ -282,53 +291,50 @@ class Supervisor:
         return self._is_failing and not self.policy.interval
 
     def _recover(self) -> None:
-        self._failures, self._delay = 0, 0.0
-        self._is_failing, self._handed_over_to = False, None
+        self.forget_failures()
+        self._is_failing = False
         self._tell_working()
+
+    def _worked(self) -> None:
+        """Note a success or progress, which says more than that a call has lasted."""
+        self._slow_failures.recovered()
+        self._handover = None
 
     def _pause(self) -> float:
         return max(self._delay, self.policy.interval or 0.0)
 
     def _failed(self, run: Run, error: BaseException) -> float | None:
-        self._count_failure(run, now() - run.began_at)
+        self._count_failure(now() - run.began_at)
         self.resume_at = now() + self._delay
         self._host.report_error(error, self._pause())
         self._tell_working()
         return self._after_failure()
 
     def _after_failure(self) -> float | None:
-        policy = self.policy
-        is_too_many = self._has_failed_enough()
-        may_resign = is_too_many and not self._has_tried_all() and not self._host.has_running_jobs()
-        if may_resign and (policy.resigns_alone or not self._host.is_alone()):
-            if policy.interval:
-                self._handed_over_to = self._host.rivals()
-            self._host.give_up("failures")
-            return None
-        return self._pause()
+        if not self.is_giving_up():
+            return self._pause()
+        if self._is_spaced():
+            following = self._handover.next if self._handover else Handover
+            self._handover = following(now(), self._host.rivals())
+        self._host.give_up("failures")
+        return None
 
-    def _has_failed_enough(self) -> bool:
-        if (limit := self.policy.resign_after) is None:
-            return False
-        is_slow = self.policy.interval is not None and self._wasted >= limit * _FAILURE_S
-        return self._failures >= (min(limit, 2) if is_slow else limit)
-
-    def _has_tried_all(self) -> bool:
-        return self._handed_over_to is not None and self._host.rivals() <= self._handed_over_to
+    def _is_spaced(self) -> bool:
+        """A bad row fails a poll everywhere, and an idle subscription can seem to fail slowly."""
+        return self.policy.interval is not None or self._failures < (self.policy.resign_after or 0)
 
     def _stall(self, run: Run, timeout: float) -> None:
         run.stalled_at = now()
-        self._count_failure(run, run.progressed_at - run.began_at)  # silence is no long run
+        self._count_failure(run.progressed_at - run.began_at)  # silence is no long run
         self._host.report_stall(timeout, self._pause())
         self._tell_working()
         self._host.abort()
 
-    def _count_failure(self, run: Run, worked_for: float) -> None:
+    def _count_failure(self, worked_for: float) -> None:
         policy = self.policy
         self._slow_failures.ended(now(), has_failed=True)
         if worked_for >= policy.reset_after and not policy.interval:
             self._failures, self._delay = 0, 0.0
-        self._wasted = now() - run.progressed_at + (self._wasted if self._failures else 0.0)
         self._failures += 1
         self._is_failing = self._failures >= policy.failing_after
         self._delay = min(max(2 * self._delay, policy.restart_delay), policy.max_restart_delay)

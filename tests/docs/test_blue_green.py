@@ -1,4 +1,4 @@
-"""The production page's recipe moves a job and a feed to the other colour, and back."""
+"""The manual's recipe moves a job and a feed to the other colour, and back."""
 
 import json
 import re
@@ -7,12 +7,13 @@ import time
 
 import pytest
 from conftest import LIMIT, eventually
-from pages import PRODUCTION, blocks_of
+from pages import blocks_of
 from private_servers import PostgresServer
 from test_production import Deployment, stop
 
 PREEMPTS_AFTER = 45  # seconds, as the page says
-(RECIPE,) = (it.text for it in blocks_of(PRODUCTION) if it.section == "Blue/green deploys")
+PAGE = "docs/start/deploying.md"
+(RECIPE,) = (it.text for it in blocks_of(PAGE) if it.section == "Blue/green deploys")
 OPTIONS = re.search(r"\{ (.*) \}", RECIPE)[1]
 # SIGUSR2 stands for the application's own way to call setEligible.
 EDITS = {

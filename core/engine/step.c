@@ -225,7 +225,9 @@ static void take_input(irx_engine *e)
     switch (e->input->kind) {
     case IRX_IN_START: start(e); break;
     case IRX_IN_STOP: stop(e); break;
-    case IRX_IN_RESIGN: irx__drain_begin(e, IRX_REASON_RESIGNED, (irx_id){0}); break;
+    case IRX_IN_RESIGN:
+        irx__drain_begin(e, IRX_REASON_RESIGNED, e->input->transfer.successor);
+        break;
     case IRX_IN_TRANSFER:
         irx__drain_begin(e, IRX_REASON_TRANSFERRED, e->input->transfer.successor);
         break;

@@ -188,7 +188,7 @@ void irx__work_end(irx_election *e)
 /* ---- giving it up ---------------------------------------------------------------------------- */
 
 /* From here on is_leader is false. The loop thread tells the engine. */
-static int give_up(irx_election *e, irx_id successor)
+static int give_up(irx_election *e, irx__giving_up how)
 {
     irx_token token;
     pthread_mutex_lock(&e->lock);
@@ -196,7 +196,7 @@ static int give_up(irx_election *e, irx_id successor)
     if (leads) {
         e->give_up_asked = true;
         e->give_up_term = token.term;
-        e->give_up_to = successor;
+        e->give_up = how;
         irx__snapshot_withhold(&e->snapshot);
     }
     pthread_mutex_unlock(&e->lock);
@@ -210,7 +210,7 @@ static int give_up(irx_election *e, irx_id successor)
 int irx_election_resign(irx_election *e)
 {
     int failed = irx__enter(e);
-    return failed ? failed : give_up(e, (irx_id){0, 0});
+    return failed ? failed : give_up(e, (irx__giving_up){0});
 }
 
 int irx__pass_on(irx_election *e)
@@ -218,7 +218,7 @@ int irx__pass_on(irx_election *e)
     pthread_mutex_lock(&e->lock);
     const irx_id successor = irx__roster_next_in_line(e);
     pthread_mutex_unlock(&e->lock);
-    return give_up(e, successor);
+    return give_up(e, (irx__giving_up){.successor = successor});
 }
 
 static bool is_other_candidate(irx_election *e, irx_id session)
@@ -240,7 +240,8 @@ int irx_election_transfer(irx_election *e, irx_id session)
     if (!irx_election_leads(e, 0, NULL)) {
         return IRX_ENOTLEADER;
     }
-    return is_other_candidate(e, session) ? give_up(e, session) : IRX_ENOMEMBER;
+    const irx__giving_up how = {.is_transfer = true, .successor = session};
+    return is_other_candidate(e, session) ? give_up(e, how) : IRX_ENOMEMBER;
 }
 
 void irx_election_pulse(irx_election *e)

@@ -177,8 +177,9 @@ bool irx__roster_is_urgent(irx_election *e)
 irx_id irx__roster_next_in_line(const irx_election *e)
 {
     const irx_member *own = irx__roster_find(e, e->session);
+    const irx_member *first = nullptr;
     const irx_member *next = nullptr;
-    bool has_one_ahead = false;
+    size_t others = 0;
     for (size_t i = 0; own && i < e->roster.count; i++) {
         const irx_member *row = &e->roster.members[i];
         const char *metas = e->roster.table->metas;
@@ -186,13 +187,14 @@ irx_id irx__roster_next_in_line(const irx_election *e)
             irx__preference_is_idle(irx__preference_of(row, metas))) {
             continue;
         }
-        if (irx__ranks_before(row, own, metas)) {
-            has_one_ahead = true;
-        } else if (!next || irx__ranks_before(row, next, metas)) {
-            next = row;
+        others++;
+        const irx_member **best = irx__ranks_before(row, own, metas) ? &first : &next;
+        if (!*best || irx__ranks_before(row, *best, metas)) {
+            *best = row;
         }
     }
-    return next && has_one_ahead ? next->session : (irx_id){0, 0};
+    const irx_member *chosen = next ? next : first;
+    return chosen && others > 1 ? chosen->session : (irx_id){0, 0};
 }
 
 const irx_member *irx__roster_find(const irx_election *e, irx_id session)

@@ -8,7 +8,7 @@
 typedef enum command {
     NOTHING,
     CLOSE,
-    RESIGN, /* or TRANSFER, by `successor` */
+    RESIGN, /* or a transfer */
     START,
     STOP,
     STOP_ASKED /* but not taken, since it may have to wait for a feature */
@@ -16,7 +16,7 @@ typedef enum command {
 
 /* Takes the next command. A leadership that was given up stays withheld from is_leader until the
  * engine has heard all commands. */
-static command take(irx_election *e, irx_id *successor, bool may_stop)
+static command take(irx_election *e, irx__giving_up *how, bool may_stop)
 {
     command next = NOTHING;
     pthread_mutex_lock(&e->lock);
@@ -26,7 +26,7 @@ static command take(irx_election *e, irx_id *successor, bool may_stop)
         next = CLOSE;
     } else if (e->give_up_asked) {
         e->give_up_asked = false;
-        *successor = e->give_up_to;
+        *how = e->give_up;
         bool same = e->snapshot.last.token.term == e->give_up_term; /* written by this thread */
         next = same && e->active ? RESIGN : NOTHING;
     }
@@ -46,13 +46,13 @@ static command take(irx_election *e, irx_id *successor, bool may_stop)
     return next;
 }
 
-static command next_command(irx_election *e, irx_id *successor)
+static command next_command(irx_election *e, irx__giving_up *how)
 {
-    const command next = take(e, successor, false);
+    const command next = take(e, how, false);
     if (next != STOP_ASKED) {
         return next;
     }
-    return irx__features_are_busy(e, IRX__WAIT_STOP) ? NOTHING : take(e, successor, true);
+    return irx__features_are_busy(e, IRX__WAIT_STOP) ? NOTHING : take(e, how, true);
 }
 
 static void settle(irx_election *e)
@@ -70,13 +70,10 @@ static void say(irx_election *e, irx_input_kind kind)
     irx__drive_feed(e, &input);
 }
 
-static void say_resign(irx_election *e, irx_id successor)
+static void say_resign(irx_election *e, irx__giving_up how)
 {
-    irx_input input = {.kind = IRX_IN_RESIGN};
-    if (!irx_id_none(successor)) {
-        input.kind = IRX_IN_TRANSFER;
-        input.transfer.successor = successor;
-    }
+    irx_input input = {.kind = how.is_transfer ? IRX_IN_TRANSFER : IRX_IN_RESIGN};
+    input.transfer.successor = how.successor;
     irx__drive_feed(e, &input);
 }
 
@@ -130,16 +127,16 @@ static void say_close(irx_election *e)
 
 static void run_commands(irx_election *e)
 {
-    irx_id successor = {0, 0};
+    irx__giving_up how = {0};
     command next;
     irx__outbox_take(e);
-    while ((next = next_command(e, &successor)) != NOTHING) {
+    while ((next = next_command(e, &how)) != NOTHING) {
         if (next == CLOSE || next == STOP) { /* what was asked for just before it */
             irx__outbox_take(e);
         }
         switch (next) {
         case CLOSE: say_close(e); break;
-        case RESIGN: say_resign(e, successor); break;
+        case RESIGN: say_resign(e, how); break;
         case START: say_start(e); break;
         case STOP: say_stop(e); break;
         case STOP_ASKED:

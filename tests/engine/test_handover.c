@@ -129,6 +129,22 @@ static void a_transfer_names_its_successor(void **state)
     assert_true(driver_asks(d, IRX_OP_CLAIM));
 }
 
+static void a_resignation_may_name_one_too(void **state)
+{
+    (void)state;
+    driver_lead(d);
+    driver_add_member(d, id_of(2), 90);
+    irx_input input = {.kind = IRX_IN_RESIGN};
+    input.transfer.successor = id_of(2);
+    driver_events(d);
+    driver_input(d, input);
+    driver_do(d, IRX_IN_TIMEOUT);
+    assert_true(driver_asks(d, IRX_OP_RELEASE));
+    assert_true(irx_id_equal(d->op.successor, id_of(2)));
+    assert_string_equal(driver_events(d), "draining resigned, role draining, "
+                                          "defeated resigned, leader none, role follower");
+}
+
 static void a_dead_standby_costs_a_lease_and_three_heartbeats(void **state)
 {
     (void)state;
@@ -307,6 +323,7 @@ int main(void)
         TEST(work_that_just_began_is_counted),
         TEST(the_drain_limit_ends_it),
         TEST(a_transfer_names_its_successor),
+        TEST(a_resignation_may_name_one_too),
         TEST(a_successor_does_not_rest),
         TEST(an_old_leadership_ends_no_rest),
         TEST(a_dead_standby_costs_a_lease_and_three_heartbeats),

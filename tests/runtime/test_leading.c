@@ -309,6 +309,9 @@ static void failed_work_gives_each_candidate_a_turn(void **state)
     for (int i = 0; i < COUNT; i++) {
         sleep_ms(i > 0 ? 2 * TIMEOUT_MS : 0);
         assert_int_equal(irx_election_resign_after_jobs(members[i]), 0);
+        irx_event *defeat = await_event(members[i], IRX_DEFEATED);
+        assert_int_equal(defeat->reason, IRX_REASON_RESIGNED);
+        irx_event_free(defeat);
         await_leading(members[(i + 1) % COUNT]);
     }
     for (int i = 0; i < COUNT; i++) {

@@ -84,6 +84,15 @@ void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const
 {
     const irx__command_place *place = &facts->place;
     const char *name = note->name[0] ? note->name : place->name;
+    if (note->kind == IRX__NOTE_FAILING && facts->has_moved) {
+        irx__problems_add(list, IRX__PROBLEM_WORK_FAILING, name, note->since_ms,
+                          IRX__REMEDY(place, "status"),
+                          "The leader work \"%s\" kept failing on %s, whose log has the errors. "
+                          "Another instance leads now, which the command shows. This clears by "
+                          "itself unless the work fails there too.",
+                          name, label);
+        return;
+    }
     if (irx__row_note_queue(note)) {
         add_failing_queue(list, place, label, note);
         return;

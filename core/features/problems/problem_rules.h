@@ -84,6 +84,7 @@ typedef struct irx__problem_facts {
     bool hides_errors;      /* a message must not quote an error */
     bool is_between_ticks;  /* the last leader came for one tick, and has left */
     bool is_retired;        /* of a feed: all its members have left, and the application runs on */
+    bool has_moved;         /* of a note: another member leads, and does not have it */
     irx__problems *removed; /* receives the jobs and feeds that were removed; may be null */
 } irx__problem_facts;
 

@@ -113,7 +113,19 @@ static void add_ledger(survey *s, irx_election *e)
     irx__jobs_each(e, add_job, s);
 }
 
-static void add_notes(survey *s, irx_id session, const char *label, const irx__row_notes *notes)
+static bool has_note(const irx__row_notes *notes, const irx__row_note *note)
+{
+    for (size_t i = 0; i < notes->count; i++) {
+        if (notes->items[i].kind == note->kind && strcmp(notes->items[i].name, note->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `leaders` has the leader's notes; null: nobody is known to lead. */
+static void add_notes(survey *s, irx_id session, const char *label, const irx__row_notes *notes,
+                      const irx__row_notes *leaders)
 {
     char id[9];
     if (s->disclosure == IRX__PUBLIC && notes->count > 0) {
@@ -121,27 +133,43 @@ static void add_notes(survey *s, irx_id session, const char *label, const irx__r
         label = id;
     }
     for (size_t i = 0; i < notes->count; i++) {
+        s->facts.has_moved = leaders && !has_note(leaders, &notes->items[i]);
         irx__judge_note(&s->list, &s->facts, label, &notes->items[i]);
     }
 }
 
-/* This member's own row may have had no room for its notes. */
+/* Under the lock. This member's own row may have had no room for its notes. */
+static void read_notes(irx_election *e, const irx_member *row, irx__row_notes *notes)
+{
+    if (irx_id_equal(row->session, e->session)) {
+        irx__declared_work_notes(e, notes);
+    } else {
+        const irx__work_list list = irx__work_list_of(row, e->roster.table->metas);
+        irx__row_notes_read(notes, &list);
+    }
+}
+
 static void add_rows(survey *s, irx_election *e)
 {
     irx__row_notes notes;
+    irx__row_notes of_leader;
     pthread_mutex_lock(&e->lock);
+    const irx_member *leader = irx__roster_find(e, e->leader.session);
+    const irx__row_notes *leaders = leader ? &of_leader : nullptr;
+    if (leader) {
+        read_notes(e, leader, &of_leader);
+    }
     for (size_t i = 0; i < e->roster.count; i++) {
         const irx_member *row = &e->roster.members[i];
         if (!irx_id_equal(row->session, e->session)) {
-            const irx__work_list list = irx__work_list_of(row, e->roster.table->metas);
-            irx__row_notes_read(&notes, &list);
-            add_notes(s, row->session, row->label, &notes);
+            read_notes(e, row, &notes);
+            add_notes(s, row->session, row->label, &notes, leaders);
         }
     }
     irx__declared_work_notes(e, &notes);
     const irx_id session = e->session;
     pthread_mutex_unlock(&e->lock);
-    add_notes(s, session, e->settings.label, &notes);
+    add_notes(s, session, e->settings.label, &notes, leaders);
 }
 
 /* An observer does not follow the group, so it times what it finds from one call to the next. */

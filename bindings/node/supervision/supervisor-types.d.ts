@@ -78,6 +78,7 @@ export interface Task {
   rivals?(): string[];
   /** Whether giving up now would abort a job. */
   hasRunningJobs?(): boolean;
+  /** For failures, it waits until no job is running. */
   giveUp(why: 'failures' | 'stalled'): void;
   /** Called at each change; the work is working at first. */
   noteWorking?(isWorking: boolean): void;

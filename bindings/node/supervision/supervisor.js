@@ -84,6 +84,8 @@ class Supervisor {
   #isWorking = true;
   /** @type {Leadership | null} The last one that was given up after failures. */
   #resigned = null;
+  /** @type {Leadership | null} The last one that was to end once no job is running. */
+  #deferred = null;
   /** @type {Handovers | undefined} Since the work last showed that it works. */
   #handovers;
   /** @type {Error | undefined} Made once, because its stack would cost more than the rest of a pass. */
@@ -313,16 +315,19 @@ class Supervisor {
     const isTooMany = attempt >= resignAfter || this.#slowFailures?.areTooMany();
     // A bad row fails a poll everywhere, and an idle subscription that its server closes looks like slow failures.
     const isSpaced = interval !== undefined || attempt < resignAfter;
-    const next = isTooMany ? this.#afterTooMany(isSpaced) : 'restart';
+    const next = isTooMany ? this.#afterTooMany(leadership, isSpaced) : 'restart';
     this.#report({ kind, error, leadership, failure: { attempt, delay, next } });
-    if (next !== 'resign') return;
-    this.#resigned = leadership;
+    if (next === 'resign') this.#resigned = leadership;
+    // The work is restarted meanwhile. A job that runs often might be running at each failure.
+    else if (next === 'defer' && this.#deferred !== leadership) this.#deferred = leadership;
+    else return;
     if (isSpaced) (this.#handovers ??= new Handovers(this.#clock)).note(this.#rivals());
     this.#task.giveUp('failures');
   }
 
-  /** @param {boolean} isSpaced */
-  #afterTooMany(isSpaced) {
+  /** @param {Leadership} leadership @param {boolean} isSpaced */
+  #afterTooMany(leadership, isSpaced) {
+    if (this.#deferred === leadership) return 'defer';
     // A lone member would be re-elected at once, and would have interrupted its other leader work for nothing.
     if (this.#task.isAlone()) return 'stay';
     if (isSpaced && this.#handovers?.isDue(this.#rivals()) === false) return 'keep';

@@ -131,7 +131,7 @@ class Work {
         rivals: () => this.rivals(),
         hasRunningJobs: () => this.hasRunningJobs(),
         // A call that hangs in a job of its own would wait for itself.
-        giveUp: () => this.resign({ afterJobs: !isInsideJob(latest) }),
+        giveUp: (why) => this.resign({ afterJobs: why === 'failures' || !isInsideJob(latest) }),
         // On an election, noteWorking only reports, and the core counts its causes.
         noteFailing: task.noteWorking && ((isFailing) => task.noteWorking?.(!isFailing)),
         ...task,

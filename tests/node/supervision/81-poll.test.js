@@ -118,6 +118,20 @@ describe('poll()', { concurrency: true }, () => {
     assert.match(errors[4].message, /^poll "due" failed \(attempt 5\), resigning .*no database/);
   });
 
+  it('is not to be moved back by the remedy for its former leader', async (t) => {
+    const [broken, healthy] = await pair(t);
+    broken.poll('due', 1, () => Promise.reject(new Error('no database')), QUICK);
+    healthy.poll('due', HOUR, () => {});
+    await until(() => healthy.isLeader(), 'it hands over');
+    for (const member of [broken, healthy]) {
+      const problem = await until(async () => {
+        const [found] = await member.problems();
+        return /Another instance leads now/.test(found?.message) && found;
+      }, 'it reports the former leader');
+      assert.match(problem.remedy, /^interrex status /);
+    }
+  });
+
   it('settles where it fails everywhere, and is a problem until it is stopped', async (t) => {
     const members = await pair(t);
     const fail = () => Promise.reject(new Error('a bad row'));
@@ -130,10 +144,29 @@ describe('poll()', { concurrency: true }, () => {
     );
     const problems = async () => (await members[1].problems()).map((it) => `${it.kind} ${it.name}`);
     while (!(await problems()).includes('work-failing due')) await sleep(50);
+    await until(async () => {
+      const [problem] = await members[1].problems();
+      return /^interrex resign /.test(problem?.remedy);
+    }, 'the remedy for a leader on which it fails');
     polls.forEach((it) => it.stop());
     const before = kept().length;
     await sleep(100);
     assert.ok(kept().length <= before + 1);
+  });
+
+  it('hands over when the job ends that was running at its last failure', async (t) => {
+    const [broken, healthy] = await pair(t);
+    const [begun, done, worked] = [gate(), gate(), gate()];
+    const job = broken.runOnce('export', 1, () => (begun.open(), done));
+    await begun;
+    broken.poll('due', HOUR, () => Promise.reject(new Error('no database')), { resignAfter: 1 });
+    healthy.poll('due', HOUR, worked.open);
+    await until(() => errorsOf(broken).length > 0, 'it fails');
+    assert.ok(broken.isLeader());
+    done.open();
+    await job;
+    await until(() => healthy.isLeader(), 'it hands over');
+    await worked;
   });
 
   it('hands over again to a member that has joined since', async (t) => {

@@ -121,7 +121,9 @@ class ElectionHost(Generic[W]):
         if cause == "stalled":
             LOGGER.error("%s has not returned after its abort; giving the work up", self.scope.what)
             self._work.release()  # it has had its time to drain
-        self._resign()
+            self._resign()
+        else:
+            self.scope.resign(after_jobs=True)
 
     def keep_away(self) -> None:
         self._work.release()

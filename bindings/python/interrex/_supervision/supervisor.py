@@ -144,6 +144,7 @@ class Supervisor:
         "_failures",
         "_handover",
         "_host",
+        "_is_deferred",
         "_is_failing",
         "_is_working",
         "_lock",
@@ -169,6 +170,7 @@ class Supervisor:
         self._awaited_since: float | None = None
         self._failures = 0  # in a row
         self._handover: Handover | None = None  # since the work last showed that it works
+        self._is_deferred = False  # this leadership ends once no job is running
         self._is_failing = False
         self._is_working = True  # as the host was last told
 
@@ -218,7 +220,7 @@ class Supervisor:
             self._forget_run()
             self._slow_failures.ended(now(), has_failed=False)
             self._slow_failures.left(may_have_moved=self.policy.moves_on_failure)
-            self._failures, self._is_failing = 0, False
+            self._failures, self._is_failing, self._is_deferred = 0, False, False
             if self.policy.interval:
                 self._delay = 0.0
             self._tell_working()
@@ -257,7 +259,7 @@ class Supervisor:
         last = self._handover
         if last and self._is_spaced() and not last.allows(now(), host.rivals()):
             return False
-        return not host.has_running_jobs() and (policy.resigns_alone or not host.is_alone())
+        return policy.resigns_alone or not host.is_alone()
 
     def check(self) -> None:
         """Act on the deadlines of the running call. A host that sees a new leadership calls too."""
@@ -311,13 +313,15 @@ class Supervisor:
         return self._after_failure()
 
     def _after_failure(self) -> float | None:
-        if not self.is_giving_up():
+        if self._is_deferred or not self.is_giving_up():
             return self._pause()
         if self._is_spaced():
             following = self._handover.next if self._handover else Handover
             self._handover = following(now(), self._host.rivals())
+        # The work is restarted meanwhile. A job that runs often might be running at each failure.
+        self._is_deferred = self._host.has_running_jobs()
         self._host.give_up("failures")
-        return None
+        return self._pause() if self._is_deferred else None
 
     def _is_spaced(self) -> bool:
         """A bad row fails a poll everywhere, and an idle subscription can seem to fail slowly."""

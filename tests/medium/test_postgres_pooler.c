@@ -208,6 +208,13 @@ static void that_there_is_no_presence_is_said_once(void **state)
     member pair[MEMBERS];
     open_pair(pair, "5000"); /* no statement is late on a busy machine */
     leader_of(pair);
+    /* The warning follows the next answer, which for a standby may be a whole timeout away. */
+    const int64_t until_ms = now_ms() + PATIENCE_MS;
+    for (int i = 0; i < MEMBERS; i++) {
+        for (; pair[i].warnings == 0 && now_ms() < until_ms; sleep_ms(1)) {
+            take_events(&pair[i]);
+        }
+    }
     await_beats(30);
     for (int i = 0; i < MEMBERS; i++) {
         take_events(&pair[i]);

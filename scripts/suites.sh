@@ -132,6 +132,7 @@ pytest_files() {
         esac
         waits "$job" "${offline[@]}" pytest -q --durations=3 -pno:{cacheprovider,anyio} "${options[@]}" "$file"
         [[ $file != */frameworks/test_servers.py ]] || alone "$job" # three servers boot at once
+        [[ $file != */jobs/test_job_effects.py ]] || alone "$job" # all rows share one interpreter, with a second to spare
     done
 }
 

@@ -47,7 +47,9 @@ def test_a_leader_outlasts_its_standbys_and_an_unchanged_table_is_not_sent(own_e
 
         bytes_before, requests_before = sent(), requests()
         eventually(lambda: requests() > requests_before + 30)
-        assert sent() - bytes_before < 2 * table
+        # Polls come in bursts, so there may be far more than 30 by now.
+        size, count = sent() - bytes_before, requests() - requests_before
+        assert size / count < table / 15
 
         list(pool.map(lambda standby: standby.stop(), standbys))
         eventually(lambda: len(leader.members()) == 1)

@@ -88,8 +88,9 @@ void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const
         irx__problems_add(list, IRX__PROBLEM_WORK_FAILING, name, note->since_ms,
                           IRX__REMEDY(place, "status"),
                           "The leader work \"%s\" kept failing on %s, whose log has the errors. "
-                          "Another instance leads now, which the command shows. This clears by "
-                          "itself unless the work fails there too.",
+                          "Another instance leads now, which the command shows. If the work has "
+                          "stalled there and ignores its abort, restart that process. Otherwise "
+                          "this clears by itself.",
                           name, label);
         return;
     }

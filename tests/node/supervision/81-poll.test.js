@@ -129,6 +129,7 @@ describe('poll()', { concurrency: true }, () => {
         return /Another instance leads now/.test(found?.message) && found;
       }, 'it reports the former leader');
       assert.match(problem.remedy, /^interrex status /);
+      assert.match(problem.message, /ignores its abort, restart that process/);
     }
   });
 

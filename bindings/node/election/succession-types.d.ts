@@ -2,6 +2,7 @@
  * Why a leader's predecessor stopped leading. Most are that member's own reasons, which docs/reference/errors.md lists.
  *
  * - `first`: there was no predecessor.
+ * - `transferred`: also if it gave up failing work, and chose the next of several candidates.
  * - `preempted`: it handed over to a candidate of higher priority.
  * - `lacked-job`: it handed over to a standby, for a job that it lacked.
  * - `interrupted`: the same member lost the leadership, and nobody else took it.

@@ -231,6 +231,16 @@ RULES = [
         forbidden=r"(?<![\w.>])(getenv|fopen)\s*\(",
     ),
     Rule(
+        "weak references",
+        "One without a callback can revive garbage. Use weak_ref of _common/weak.py.",
+        where=PYTHON,
+        besides=(
+            "bindings/python/interrex/_common/weak.py",
+            "bindings/python/interrex/_member/termination.py",  # it has a callback of its own
+        ),
+        forbidden=r"\bweakref\.ref\(",
+    ),
+    Rule(
         "one clock",
         "Only the clock of core/os reads a clock; everything else is told the time.",
         where=("core/**/*.[ch]", *NODE, *PYTHON),

@@ -96,6 +96,7 @@ planted 'one OS layer: headers' bindings/python/interrex/_native/wait.c '#includ
 planted 'one OS layer: headers' core/base/error.c '#include "os/windows/system.h"'
 planted 'one OS layer: calls' core/runtime/options.c 'url = getenv("INTERREX_URL");'
 planted 'one OS layer: streams' core/runtime/state.c 'fputs("null", to);'
+planted 'weak references' bindings/python/interrex/_member/life.py 'known = weakref.ref(self)'
 planted 'one clock' core/runtime/loop.c 'clock_gettime(CLOCK_BOOTTIME, &t);'
 planted 'one clock' core/medium/redis/redis.c 'double t = ev_now(loop);'
 planted 'one clock' core/engine/lease.c 'srand(time(NULL));'

@@ -362,3 +362,26 @@ def test_a_signal_handler_stops_the_group(name, programs):
     assert program.line() == "working"
     program.signal(signal.SIGINT)
     assert program.finish() == "drained True"
+
+
+def test_a_partition_works_although_it_is_asked_for_while_its_election_is_collected(name):
+    """A finalizer stands for any thread that runs during a collection."""
+    found = []
+
+    class Garbage:
+        def __del__(self):
+            found.append(group.election(0))
+
+    group = Partitions(name, partitions=1, url="memory:", **LASTING)
+    group.start()
+    group.set_eligible(False)
+    garbage = Garbage()
+    garbage.cycle, garbage.election = garbage, group.election(0)
+    group.set_eligible(False)  # the group drops the election, which is stopped
+    del garbage
+    gc.collect()
+    assert found
+    events = group.events(LIMIT)
+    group.set_eligible(True)
+    assert any(event.kind == "assigned" for event in events)
+    group.stop()

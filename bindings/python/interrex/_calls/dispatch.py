@@ -13,6 +13,7 @@ from interrex._calls.answering import BaseAborted, BaseCall, answering_failure, 
 from interrex._common import db_connections
 from interrex._common.background import LOGGER, Guard, spawn
 from interrex._common.call_data import decode_value
+from interrex._common.weak import weak_ref
 from interrex._common.wrappers import finished
 from interrex._member.handlers import Incoming
 from interrex._member.lead import Leadership
@@ -45,7 +46,7 @@ def serve(wait: Threads) -> None:
     if not handlers.has_dispatcher:
         name = wait.life.name
         guard = Guard(f"{name}: dispatching calls")
-        spawn(f"interrex-calls-{name}", guard.run, _dispatch_all, weakref.ref(wait))
+        spawn(f"interrex-calls-{name}", guard.run, _dispatch_all, weak_ref(wait))
         handlers.has_dispatcher = True  # last: a second one does no harm, but none would
 
 

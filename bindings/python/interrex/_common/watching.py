@@ -12,10 +12,10 @@ import asyncio
 import contextlib
 import selectors
 import threading
-import weakref
 from collections.abc import Callable
 
 from interrex._common.background import spawn
+from interrex._common.weak import weak_ref
 
 _LOOK_UP_S = 0.1  # how soon the thread notices that it is done
 _HOLD_S = 3600.0
@@ -38,8 +38,8 @@ class _Watcher:
     def __init__(
         self, loop: asyncio.AbstractEventLoop, descriptor: int, callback: Callable[[], None]
     ) -> None:
-        self._loop = weakref.ref(loop)
-        self._callback = weakref.ref(callback)
+        self._loop = weak_ref(loop)
+        self._callback = weak_ref(callback)
         self._is_cancelled = False
         self._served = threading.Event()
         self._hold(callback)
@@ -56,7 +56,7 @@ class _Watcher:
     def _hold(self, callback: Callable[[], None]) -> None:
         """Let a timer keep the callback: a loop drops its timers when it is closed."""
         if loop := self._loop():
-            self._timer = weakref.ref(loop.call_later(_HOLD_S, self._hold, callback))
+            self._timer = weak_ref(loop.call_later(_HOLD_S, self._hold, callback))
 
     def _is_wanted(self) -> bool:
         return not self._is_cancelled and self._callback() is not None

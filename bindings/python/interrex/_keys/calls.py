@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import reprlib
-import weakref
 from collections.abc import Callable
 from typing import Any
 
 from interrex._calls.ask import Outgoing
 from interrex._common.call_data import CallOutcome
+from interrex._common.weak import weak_ref
 from interrex._interrex import drain_admit
 from interrex._keys.listing import index_of, text_of
 from interrex._keys.open_calls import OpenCalls
@@ -41,7 +41,7 @@ def beginner(
     group: KeyGroup, admit: Callable[[Any, OwnerWork], Any]
 ) -> Callable[[Waiting, Incoming], Any]:
     """Return a `Handler.begin` that lets ``admit`` wait until the work is ready."""
-    known = weakref.ref(group)  # handlers must not keep the group's threads alive
+    known = weak_ref(group)  # handlers must not keep the group's threads alive
 
     def begin(wait: Waiting, call: Incoming) -> Any:
         if (group := known()) is None:

@@ -17,7 +17,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import threading
-import weakref
 from collections import deque
 from collections.abc import Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
@@ -25,6 +24,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 from interrex._common.background import LOGGER, log_failure_of, log_unless_closed
 from interrex._common.option_values import check_timeout
 from interrex._common.watching import watch
+from interrex._common.weak import weak_ref
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._member import process
@@ -250,7 +250,7 @@ class Tasks:
             return
         descriptor = self.life.handle.event_fd()
         reader = Reader(self)
-        self._reader = weakref.ref(reader)
+        self._reader = weak_ref(reader)
         self._watched = watch(loop, descriptor, reader)
         self._send_pulse()
 

@@ -9,6 +9,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
+from interrex._common.weak import weak_ref
 from interrex._errors import LeadershipLost, NotLeaderError
 from interrex._interrex import Handle
 from interrex._member.job_abort import JobAbort
@@ -81,11 +82,11 @@ class Work:
     def enter(self) -> None:
         """Run in this context, and in the tasks that it creates."""
         self.leave()
-        _at_work.set((*_at_work.get(), weakref.ref(self)))
+        _at_work.set((*_at_work.get(), weak_ref(self)))
 
     def leave(self) -> None:
         """Go on in other contexts alone."""
-        _at_work.set(tuple(weakref.ref(work) for work in running_here() if work is not self))
+        _at_work.set(tuple(weak_ref(work) for work in running_here() if work is not self))
 
     def end(self) -> None:
         """Tell the core that it has ended, once; who comes later finds it done."""
@@ -108,7 +109,7 @@ class Work:
     def note_job(self) -> None:
         """Tell the work around the caller that this is a job of its own."""
         for outer in running_here():
-            outer._jobs = (*(job for job in outer._jobs if job()), weakref.ref(self))
+            outer._jobs = (*(job for job in outer._jobs if job()), weak_ref(self))
 
     def is_inside_job(self) -> bool:
         jobs = (job() for job in self._jobs)

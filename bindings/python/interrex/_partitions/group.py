@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterable
 from typing import Generic, Literal, TypeVar
 
 from interrex._common.background import LOGGER
-from interrex._common.weak import those_alive
+from interrex._common.weak import those_alive, weak_ref
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._jobs.kept import KeptCalls
@@ -80,7 +80,7 @@ class Group(Generic[E]):
         if election is None:
             with self.lock:
                 election = self._election(index)
-                self._lent[index] = weakref.ref(election)
+                self._lent[index] = weak_ref(election)
         return election
 
     def _still_lent(self, index: int) -> E | None:
@@ -268,7 +268,7 @@ class Group(Generic[E]):
         return self.elections[index]
 
     def _adopt(self, index: int, election: E) -> None:
-        life, known, news, handle = election._life, weakref.ref(self), self._news, self.own._handle
+        life, known, news, handle = election._life, weak_ref(self), self._news, self.own._handle
 
         def follow(event: Event) -> None:
             if (group := known()) is not None:
@@ -288,7 +288,7 @@ class Group(Generic[E]):
             life.unlogged = frozenset({"warning", "error"})
             life.partition, life.index = self.partitions[index], index
             life.kept_calls = lambda: None if (group := known()) is None else group.kept_calls
-            life.group_election = weakref.ref(self.own)
+            life.group_election = weak_ref(self.own)
             life.may_restart = lambda: (group := known()) is not None and group.is_running()
 
     def _observe(self, index: int, event: Event) -> None:

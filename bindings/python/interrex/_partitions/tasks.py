@@ -12,6 +12,7 @@ from typing import Any, Self, cast, overload
 from interrex._calls.methods import A, TaskHandler
 from interrex._common.background import Guard, log_unless_closed
 from interrex._common.watching import watch
+from interrex._common.weak import weak_ref
 from interrex._errors import InterrexError
 from interrex._keys.calls import outgoing
 from interrex._keys.runner import REFRESH
@@ -61,7 +62,7 @@ class _Server:
             for election in self._group.all():
                 election._handle.pulse()
             self._group.ring()
-            asyncio.get_running_loop().call_later(self._tick_s, _tick, weakref.ref(self))
+            asyncio.get_running_loop().call_later(self._tick_s, _tick, weak_ref(self))
 
     def __del__(self) -> None:
         """No handler can run again, so the partitions go to other members."""
@@ -104,7 +105,7 @@ class TaskPartitions(BasePartitions[E]):
         await self._wait.until(lambda: group.is_running() or not group.is_active)
         try:
             if group.start():
-                self._server = weakref.ref(_Server(group, self._stall_limit))
+                self._server = weak_ref(_Server(group, self._stall_limit))
             if not wait:
                 return
             await self._wait.until(lambda: life.phase == "started" or not group.is_active)
@@ -224,7 +225,7 @@ class TaskPartitions(BasePartitions[E]):
         """Refuse another loop; take over from a closed one."""
         self._wait.bind()
         if self._group.is_active and self._server() is None:
-            self._server = weakref.ref(_Server(self._group, self._stall_limit))
+            self._server = weak_ref(_Server(self._group, self._stall_limit))
 
     async def _until_ended(self, look: Callable[[], bool]) -> None:
         if not self._is_inside_work():

@@ -16,6 +16,7 @@ from typing import Any, Protocol
 
 from interrex import fence
 from interrex._common.background import LOGGER
+from interrex._common.weak import weak_ref
 from interrex._errors import ConfigError, FencedError, NotLeaderError
 from interrex._member.author import Author
 from interrex._member.base import BaseElection
@@ -79,7 +80,7 @@ class Gate:
         self.before_add: Callable[[], None] = lambda: None
         self.producer: Producer | None = None  # none for a mock
         self.queue_name: str | None = None  # none for a flow producer
-        self._election = weakref.ref(election)
+        self._election = weak_ref(election)
         self._health = health_of(election._life)
         self._store = store
         self._warns = store.is_redis  # a transaction stops no other client of PostgreSQL

@@ -15,6 +15,7 @@ from contextvars import Context
 from typing import Any
 
 from interrex._common.background import LOGGER, spawn, until_closed
+from interrex._common.weak import weak_ref
 from interrex._errors import FencedError
 from interrex._interrex import now
 from interrex._member.life import Life
@@ -31,9 +32,9 @@ class Health:
     def __init__(self, life: Life) -> None:
         group = life.group_election()
         self._name = life.name
-        self._life = weakref.ref(life)
+        self._life = weak_ref(life)
         # No other member follows a partition's election.
-        self._member = weakref.ref(life if group is None else group._life)
+        self._member = weak_ref(life if group is None else group._life)
         self._adds = FailingAdds(self)
         self._timed_loops: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
         self._refused: Token | None = None

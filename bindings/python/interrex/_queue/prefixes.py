@@ -21,6 +21,7 @@ from dataclasses import dataclass
 from typing import Any, Literal, NamedTuple
 
 from interrex._common.background import LOGGER
+from interrex._common.weak import weak_ref
 from interrex._member.base import BaseElection
 from interrex._member.threads import Threads
 from interrex._types import Event, Leader, Member
@@ -90,7 +91,7 @@ class Prefixes:
     """Compares the queues of one member with the leader's, on the loop that uses them."""
 
     def __init__(self, election: BaseElection, *, is_group: bool) -> None:
-        self._election = weakref.ref(election)
+        self._election = weak_ref(election)
         self._is_group = is_group
         # The partitions have their own prefixes, as tenants may, so other members have others.
         self._is_per_partition = False

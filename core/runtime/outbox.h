@@ -75,9 +75,10 @@ typedef struct irx__outbox {
     /* under the election's lock */
     irx__requests asked; /* not looked at yet */
     uint64_t last_number;
-    uint64_t lives;   /* starts that the application asked for */
-    size_t under_way; /* requests that are not settled */
-    uint64_t life;    /* the start in force, written by the loop thread */
+    uint64_t lives;      /* starts that the application asked for */
+    size_t under_way;    /* requests that are not settled */
+    uint64_t life;       /* the start in force, written by the loop thread */
+    uint64_t ended_life; /* the last one that has stopped */
 
     /* the loop thread's own */
     irx__requests open;   /* looked at; what becomes of them is not known yet */

@@ -228,8 +228,10 @@ static int add(irx__calls *calls, const irx_call *asked, const irx__call_frame *
     pthread_mutex_lock(&e->lock);
     const bool is_draining = is_nested || (!e->wanted && irx__owners_has_partition(e));
     const uint64_t life = is_draining ? e->outbox.life : e->wanted ? e->outbox.lives : 0;
+    /* A group can have stopped before its binding reports the revocations. */
+    const bool is_stopped = life <= e->outbox.ended_life;
     pthread_mutex_unlock(&e->lock);
-    if (life == 0) {
+    if (is_stopped) {
         return irx__error_set(error, IRX_ESTOPPED,
                               "cannot make a call: this member is stopped, or not started yet");
     }

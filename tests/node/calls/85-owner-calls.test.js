@@ -7,7 +7,7 @@ const { describe, it } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { promisify } = require('node:util');
 const { TestPartitions } = require('interrex/testing');
-const { freshName, leading, until } = require('../support/elections.js');
+const { block, freshName, leading, until } = require('../support/elections.js');
 const { drained, joined, spread } = require('../support/groups.js');
 const { Site, gate, numbered } = require('../support/keys.js');
 const { onMedia } = require('../support/media.js');
@@ -350,4 +350,23 @@ onMedia(['redis'], (place) => {
         stderr: /needs a group/,
       });
   });
+});
+
+it('a group that has stopped refuses a call, also before it has heard of its revocations', async (t) => {
+  const group = await joined(t, {
+    name: freshName(),
+    url: 'memory:',
+    partitions: 1,
+    drainLimit: 20,
+  });
+  group.handle('command', () => 1);
+  assert.equal(await group.ask('key', 'command'), 1);
+  const stopped = group.stop();
+  for (let left = 2000; left > 0 && group.connected; left--) block(10);
+  // An answer would follow the last event that is read, so the call would never end.
+  await assert.rejects(group.ask('key', 'command'), {
+    code: 'STOPPED',
+    message: /cannot make a call/,
+  });
+  await stopped;
 });

@@ -129,18 +129,6 @@ static void await_value(irx_election *e, const char *text)
     }
 }
 
-static void await_members(irx_election *e, size_t want)
-{
-    int64_t until_ms = now_ms() + PATIENCE_MS;
-    for (size_t count = 0; count != want;) {
-        irx_member_info *members;
-        assert_true(now_ms() < until_ms);
-        assert_int_equal(irx_election_members(e, &members, &count), 0);
-        irx_members_free(members);
-        sleep_ms(1);
-    }
-}
-
 static irx_id session_of(const member *m)
 {
     irx_status status;

@@ -304,10 +304,12 @@ static void failed_work_gives_each_candidate_a_turn(void **state)
         members[i] = open_election("memory:leading", "turns", "heartbeat_ms", "50", "timeout_ms",
                                    "1500", NULL);
         irx_election_start(members[i]);
+        expect_event(members[i], IRX_STARTED); /* they rank in the order of joining */
         (i == 0 ? await_leading : await_following)(members[i]);
     }
     for (int i = 0; i < COUNT; i++) {
         sleep_ms(i > 0 ? 2 * TIMEOUT_MS : 0);
+        await_members(members[i], COUNT); /* it can name only one that it knows */
         assert_int_equal(irx_election_resign_after_jobs(members[i]), 0);
         irx_event *defeat = await_event(members[i], IRX_DEFEATED);
         assert_int_equal(defeat->reason, IRX_REASON_RESIGNED);

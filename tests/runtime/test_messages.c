@@ -21,19 +21,6 @@ static irx_id session_of(irx_election *e)
     return status.session;
 }
 
-static void await_members(irx_election *e, size_t want)
-{
-    int64_t until_ms = now_ms() + PATIENCE_MS;
-    size_t count = 0;
-    while (count != want) {
-        irx_member_info *members;
-        assert_int_equal(irx_election_members(e, &members, &count), 0);
-        irx_members_free(members);
-        assert_true(now_ms() < until_ms);
-        sleep_ms(1);
-    }
-}
-
 static void await_leader(irx_election *e, irx_id session)
 {
     int64_t until_ms = now_ms() + PATIENCE_MS;

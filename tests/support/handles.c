@@ -102,6 +102,17 @@ void await_leading(irx_election *election)
     }
 }
 
+void await_members(irx_election *election, size_t wanted)
+{
+    const int64_t until_ms = now_ms() + PATIENCE_MS;
+    for (size_t count = 0; count != wanted; sleep_ms(1)) {
+        irx_member_info *members;
+        assert_true(now_ms() < until_ms);
+        assert_int_equal(irx_election_members(election, &members, &count), 0);
+        irx_members_free(members);
+    }
+}
+
 void await_following(irx_election *election)
 {
     int64_t until_ms = now_ms() + PATIENCE_MS;

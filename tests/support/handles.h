@@ -20,6 +20,7 @@ void remove_directory(const char *path);
 
 void await_leading(irx_election *election);
 void await_following(irx_election *election); /* somebody else leads, as far as it knows */
+void await_members(irx_election *election, size_t wanted);
 /* Takes events until one of this kind; the others are dropped. The caller frees it. */
 irx_event *await_event(irx_election *election, irx_event_kind kind);
 void expect_event(irx_election *election, irx_event_kind kind); /* as above, and frees it */

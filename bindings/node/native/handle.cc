@@ -33,17 +33,8 @@ Handle::Handle(const Napi::CallbackInfo &info)
         // A refusal is kept by the options, and irx_election_open reports it.
         (void)irx_options_set(options.get(), key.c_str(), value.c_str());
     }
-    std::string url = info[0].IsString() ? info[0].As<Napi::String>().Utf8Value() : "";
-    irx_error error{};
-    int code = irx_election_open(&election_, info[0].IsString() ? url.c_str() : nullptr,
-                                 options.get(), &error);
-    if (code != IRX_OK) {
-        election_ = nullptr;
-        Throw(env, make_error_, error);
-        return;
-    }
-    realm_->open.insert(this);
-    Napi::MemoryManagement::AdjustExternalMemory(env, HELD_BYTES);
+    const bool has_url = info[0].IsString();
+    const std::string url = has_url ? info[0].As<Napi::String>().Utf8Value() : "";
 
     // The hot question as a function of its own: its data is the handle, so no unwrapping is
     // needed. It holds the handle object, so that the data outlives it.
@@ -53,6 +44,19 @@ Handle::Handle(const Napi::CallbackInfo &info)
         Napi::Object(env, function).Set("handle", info.This());
         info.This().As<Napi::Object>().Set("isLeader", Napi::Value(env, function));
     }
+
+    // Once it is open, nothing here may enter JavaScript. That throws if a worker is being
+    // terminated, and no destructor would then take this handle out of the realm.
+    irx_error error{};
+    int code =
+        irx_election_open(&election_, has_url ? url.c_str() : nullptr, options.get(), &error);
+    if (code != IRX_OK) {
+        election_ = nullptr;
+        Throw(env, make_error_, error);
+        return;
+    }
+    realm_->open.insert(this);
+    Napi::MemoryManagement::AdjustExternalMemory(env, HELD_BYTES);
 }
 
 napi_value Handle::IsLeader(napi_env env, napi_callback_info info)

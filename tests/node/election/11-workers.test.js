@@ -6,6 +6,7 @@ const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { it } = require('node:test');
+const { setTimeout: sleep } = require('node:timers/promises');
 const { Worker } = require('node:worker_threads');
 const { file: addonFile } = require('../../../bindings/node/native/native.js');
 const { run } = require('../support/child.js');
@@ -114,6 +115,19 @@ onEveryMedium((place) => {
       await worker.terminate();
     }
   });
+});
+
+it('a worker may be terminated while it opens an election', async (t) => {
+  const source = `election.start();
+    parentPort.postMessage(0);
+    for (const kept = []; ; ) kept.push(new Election(settings));`;
+  // Only some of them are hit inside the addon's constructor.
+  for (let round = 0; round < 100; round++) {
+    const worker = work(t, { name: freshName(), url: 'memory:' }, source);
+    await next(worker, 'message');
+    await sleep(round % 5);
+    assert.equal(await worker.terminate(), 1);
+  }
 });
 
 /** The addon as it is published. g++ exports a GNU_UNIQUE symbol, for which glibc never unloads a library. */

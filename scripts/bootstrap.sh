@@ -63,7 +63,7 @@ install_debian() ( # install_debian PACKAGE...
     echo 'create_main_cluster = false' >"$clusters/interrex.conf"
     [ -n "$(find .toolchain/apt.log -mmin -30 2>/dev/null)" ] || apt-get update -qq
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-        -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-unsafe-io "${missing[@]}" >.toolchain/apt.log 2>&1 ||
+        -o DPkg::Lock::Timeout=600 -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-unsafe-io "${missing[@]}" >.toolchain/apt.log 2>&1 ||
         { tail -n 20 .toolchain/apt.log >&2; mv .toolchain/apt{,-failed}.log; exit 1; }
     for package in redis-server pgbouncer etcd-server mosquitto; do
         case " ${missing[*]} " in
@@ -163,8 +163,9 @@ recent_tools() {
     python3 -m venv --clear $installer
     $installer/bin/pip install --quiet --no-compile --require-hashes --only-binary :all: --no-deps -r scripts/rattler.lock
     $installer/bin/python scripts/toolchain.py "${missing[@]}"
-    hash -r
 }
+
+python_environment() { [ -x .venv/bin/pip ] && [ -x ".venv/bin/$python" ] || "$python" -m venv --clear .venv; }
 
 # ---- promtool: reads the alerts and the dashboard's queries --------------------------------------------
 
@@ -205,32 +206,42 @@ npm_packages() {
 
 # ---- all of it, side by side: each installer keeps one core busy at most -----------------------------
 
+debian_step() { step "install Debian's packages" install_debian "$@"; }
+npm_step() { step 'install the npm packages' npm_packages; }
+sources_step() { step 'fetch the sources in third_party' scripts/third-party.sh "$@"; }
+
 if [ "$purpose" = nest ]; then
-    npm_packages
+    npm_step
     exit
 elif [ "$purpose" = packages ]; then
-    install_debian "${debian[@]}"
-    packaging_tools
-    packs node || exec scripts/third-party.sh --without-node
-    node_will_do 24 || own_node
-    exec scripts/third-party.sh
+    debian_step "${debian[@]}"
+    step 'install the tools for packing' packaging_tools
+    hash -r
+    if packs node; then
+        node_will_do 24 || step 'install Node.js' own_node
+        sources_step
+    else
+        sources_step --without-node
+    fi
+    exit
 fi
 
 # The other installers need Python. Who is not root gets one command for all that is missing.
-if [ "$(id -u)" = 0 ]; then install_debian python3 python3-venv; else install_debian python3 python3-venv "${debian[@]}"; fi
+if [ "$(id -u)" = 0 ]; then debian_step python3 python3-venv; else debian_step python3 python3-venv "${debian[@]}"; fi
 
 started=()
 {
-    install_debian "${debian[@]}"
-    if [ "$purpose" = tests ] && ! command -v promtool >/dev/null; then own_promtool; fi
+    debian_step "${debian[@]}"
+    if [ "$purpose" = tests ] && ! command -v promtool >/dev/null; then step 'install promtool' own_promtool; fi
 } &
 started+=($!)
 trap wait EXIT
-recent_tools
-[ -x .venv/bin/pip ] && [ -x ".venv/bin/$python" ] || "$python" -m venv --clear .venv
-npm_packages &
+step 'install GCC, CMake, Node.js or Python from conda-forge' recent_tools
+hash -r
+step 'create .venv' python_environment
+npm_step &
 started+=($!)
-scripts/third-party.sh
+sources_step
 wait "${started[0]}" # a Python package is compiled
-[ "$purpose" = demo ] || python_packages
+[ "$purpose" = demo ] || step 'install the Python packages' python_packages
 wait "${started[1]}"

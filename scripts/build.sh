@@ -27,13 +27,15 @@ python_path() { python -c "import sysconfig; print(sysconfig.get_path('$1'))"; }
 
 echo 'build: C library and bindings'
 # The demo's set-up has no cmocka.
-configure build -DINTERREX_BUILD_TESTS="$(pkg-config cmocka 2>/dev/null && echo ON || echo OFF)" \
+step 'configure the build' configure build -DINTERREX_BUILD_TESTS="$(pkg-config cmocka 2>/dev/null && echo ON || echo OFF)" \
     -DINTERREX_NODE_HEADERS="$(node -p 'path.resolve(process.execPath, "../../include/node")')" \
     -DINTERREX_PYTHON_HEADERS="$(python_path include)"
-nest_module &
+step 'build the Nest module' nest_module &
+nest=$!
+step 'compile the C library and the bindings' compile build "$@" &
 status=0
-compile build "$@" || status=$?
 wait $! || status=$?
+wait $nest || status=$?
 
 # In .venv, `import interrex` and the command are those of this checkout.
 echo "$root/bindings/python" >"$(python_path purelib)/interrex.pth"

@@ -8,6 +8,21 @@ export PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_ROOT_USER_ACTION=ignore
 # .venv is installed without bytecode, which the first import writes. Each Python would compile it all again otherwise.
 unset PYTHONDONTWRITEBYTECODE
 
+# step 'DO THIS' COMMAND...: runs a step of the set-up in a subshell, and names it if it fails, since a program that crashes says little.
+# The status is read outside of a condition, which would switch `set -e` off within the step.
+step() {
+    local status
+    set +e
+    (
+        set -e
+        "${@:2}"
+    )
+    status=$?
+    set -e
+    [ $status = 0 ] || echo "$(basename "$0" .sh): could not $1 (exit status $status)" >&2
+    return $status
+}
+
 # huge_pages COMMAND...: saves clang a tenth of its time, and Spin's searches a fifth. Not for tests that measure memory.
 huge_pages() { GLIBC_TUNABLES=glibc.malloc.hugetlb=1 "$@"; }
 

@@ -4,9 +4,11 @@ Each tool gets a folder of its own in .toolchain/conda, and its programs appear 
 """
 
 import asyncio
+import os
 import shlex
 import shutil
 import sys
+import traceback
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -49,5 +51,17 @@ async def install(tool: str) -> None:
         expose(tool, prefix, name)
 
 
-for wanted_tool in sys.argv[1:]:
-    asyncio.run(install(wanted_tool))
+def main(tools: list[str]) -> int:
+    for tool in tools:
+        try:
+            asyncio.run(install(tool))
+        except Exception:
+            traceback.print_exc()
+            print(f"toolchain: could not install {tool} from conda-forge", file=sys.stderr)
+            return 1
+    return 0
+
+
+# Rattler's threads call into Python after they have delivered a result, and cannot be joined.
+# One that meets the interpreter's finalization aborts the process, so there is none.
+os._exit(main(sys.argv[1:]))

@@ -1,7 +1,7 @@
 # `make build` and `make test` on a bare Debian 12 (root, with git and make) bring in all they need.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
-.PHONY: add build demo demo-mqtt docs test test-more test-all test-kubernetes test-portable test-windows coverage bench packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
+.PHONY: add build demo demo-mqtt docs test test-all test-kubernetes test-portable test-windows coverage bench packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
 
 # What is asked for by name runs in full.
 test-all test-portable sanitize servers fuzz model mutants: export INTERREX_TESTS = all
@@ -28,15 +28,12 @@ demo-mqtt: ## three instances of a gateway that holds one MQTT connection per te
 docs: build ## the manual and the API references as a searchable site, in build/site
 	@scripts/site/build.sh
 
-test: build ## linters and the quick tests of every language; FEATURE=locks runs all tests of one feature
-	@scripts/test.sh $(if $(FEATURE),feature,quick)
+CI_TOOLS = valgrind clang-tidy-22 shellcheck libfaketime
+TOOLS = $(CI_TOOLS) spin clang-22 libclang-rt-22-dev
 
-TOOLS = valgrind spin clang-22 libclang-rt-22-dev clang-tidy-22 shellcheck libfaketime
-
-test-more: build ## the rest of CI: long tests, the manual, recipes under faults, compatibility, ASan, packaging and a realistic application
-	@scripts/bootstrap.sh $(TOOLS)
-	@scripts/test.sh long api recipes
-	@scripts/test.sh compat package new asan packed application
+test: build ## linters and the quick tests of every language; FEATURE=locks runs all tests of one feature, and MORE=1 all of CI
+	@$(if $(MORE),scripts/bootstrap.sh $(CI_TOOLS))
+	@scripts/test.sh $(if $(FEATURE),feature,$(if $(MORE),ci,quick))
 
 test-all: bootstrap ## every suite in full, except those that have passed on this code; ROWS names some
 	@scripts/with-env.sh scripts/test_all.py $(ROWS)

@@ -122,10 +122,10 @@ endif()
 
 # The longest ones begin first, so that the others run beside them.
 foreach(longest IN ITEMS "chaos/agreement_lease" "chaos/agreement_quorum" "chaos/postgres_servers"
-                         "chaos/redis" "medium/contract" "medium/postgres_servers" "sim/seeds")
+                         "chaos/redis" "medium/contract" "medium/postgres_servers")
   set_tests_properties("${longest}" PROPERTIES COST 100 LABELS early)
 endforeach()
-set_tests_properties("sim/seeds" "sim/several" PROPERTIES LABELS busy) # see scripts/test.sh
+set_tests_properties("sim/seeds" PROPERTIES COST 100)
 
 # Two servers and two poolers, of which members choose by who lets them in within two seconds: alone.
 set_tests_properties("chaos/failover_postgres" PROPERTIES RUN_SERIAL TRUE)
@@ -150,6 +150,11 @@ foreach(source IN LISTS fuzz_sources)
     set_tests_properties("fuzz/${topic}" PROPERTIES TIMEOUT ${hang})
   endif()
 endforeach()
+
+# These have no deadlines in real time; see scripts/test.sh.
+get_property(computing DIRECTORY PROPERTY TESTS)
+list(FILTER computing INCLUDE REGEX "^(base|engine|fuzz|sim)/")
+set_tests_properties(${computing} PROPERTIES LABELS computes)
 
 # ---- benchmarks: run by hand or by `make bench`, never timed in tests ----------------------------
 

@@ -24,5 +24,14 @@ compile() {
     return "${PIPESTATUS[0]}"
 }
 
+# compile_tests DIRECTORY LEFT-OUT-REGEX: the programs of CTest's tests, and the benchmarks if none is left out.
+compile_tests() {
+    local programs=(all)
+    [ "$2" = '^$' ] || mapfile -t programs < <(ninja -C "$1" -t targets all |
+        sed -nE 's,^test_([a-z]+)_([a-z0-9_]+): phony$,\1/\2,p; s,^example_([a-z0-9_]+): phony$,example/\1,p' |
+        grep -Pv "$2" | sed '/^example/! s,^,test_,; s,/,_,')
+    compile "$1" "${programs[@]}"
+}
+
 # quickly FLAG...: the option for a build that only tests use. Forced inlining makes yyjson as slow to compile as the core.
 quickly() { echo "-DCMAKE_C_FLAGS_RELWITHDEBINFO=$* -g1 -Dyyjson_inline=inline"; }

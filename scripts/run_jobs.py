@@ -2,109 +2,59 @@
 """Runs the jobs that scripts/test.sh has planned, as many at a time as the machine has room for.
 
 Most tests wait, and compute in bursts. Any fixed number of them either idles the cores or
-starves the tests' timers, so a job starts only while few threads are waiting for a core.
+starves the tests' timers, so one starts only while threads seldom wait for a core. Jobs that only
+compute have the lowest priority, and take whatever time the others leave.
 """
 
 import argparse
 import contextlib
-import dataclasses
-import json
 import os
 import pathlib
-import re
 import signal
-import subprocess
 import sys
+import textwrap
 import time
 
 from count import reported
+from cpu_pressure import CpuPressure
+from job_plan import Job, read_plan, with_needs
 from job_results import JobResults
 
 CORES = len(os.sched_getaffinity(0))
-LOGS = pathlib.Path("build/test-logs")
 TICK = 0.05  # seconds
-SETTLE = 0.25  # seconds until the load shows a job that has started
+SETTLE = 0.25  # seconds until the pressure shows a job that has started
+CROWDED = 0.8  # the pressure from which no more tests start
+# Where Linux shares the cores among sessions first, `nice` alone counts only within the session.
+LOWEST_PRIORITY = ["sh", "-c", '(echo 19 >/proc/self/autogroup) 2>&-; exec nice -n 19 "$@"', "-"]
 
 
-@dataclasses.dataclass(eq=False)
-class Job:
-    name: str
-    command: list[str]
-    marks: set[str] = dataclasses.field(default_factory=set)  # alone, busy, early
-    needs: list["Job"] = dataclasses.field(default_factory=list)
-    began: float = 0
-    passed: bool | None = None
-
-    @property
-    def log(self) -> pathlib.Path:
-        return LOGS / f"{self.name}.log"
-
-
-def of_ctest(prefix: str, directory: str, left_out: str, *launcher: str) -> list[Job]:
-    command = ["ctest", "--test-dir", directory, "--show-only=json-v1"]
-    jobs = []
-    for test in json.loads(subprocess.check_output(command))["tests"]:
-        if re.search(left_out, test["name"]):
-            continue
-        has = {each["name"]: each["value"] for each in test["properties"]}
-        program = test.get("command", ["false"])  # which CTest omits if it was not built
-        words = [*has.get("ENVIRONMENT", []), *launcher, *program]
-        jobs.append(Job(prefix + test["name"], words, set(has.get("LABELS", []))))
-    return jobs
-
-
-def with_needs(jobs: list[Job]) -> list[Job]:
-    chosen = list(jobs)
-    for job in chosen:
-        chosen.extend(other for other in job.needs if other not in chosen)
-    return chosen
-
-
-def read_plan(text: str, wanted: str) -> list[Job]:
-    """The jobs whose names match, and those that they need."""
-    jobs: dict[str, Job] = {}
-    left_out: set[str] = set()
-    for line in text.splitlines():
-        verb, name, *words = line.split("\t")
-        if verb == "job":
-            jobs[name] = Job(name, words)
-        elif verb == "ctest":
-            jobs |= {job.name: job for job in of_ctest(name, *words)}
-        elif verb == "only":
-            left_out = {other for other in jobs if not re.search(name, other)}
-        elif verb == "needs":
-            jobs[name].needs += [jobs[word] for word in words]
-        else:
-            for marked in (name, *words):
-                jobs[marked].marks.add(verb)
-    chosen = with_needs([jobs[it] for it in jobs if it not in left_out and re.search(wanted, it)])
-    return sorted(chosen, key=lambda job: ("alone" not in job.marks, "early" not in job.marks))
-
-
-def runnable() -> int:
-    """Threads of the whole machine that want a core just now, besides this one."""
-    return int(pathlib.Path("/proc/loadavg").read_text().split()[3].split("/")[0]) - 1
-
-
-def has_room(job: Job, running: list[Job], load: float) -> bool:
-    if any("alone" in each.marks for each in (job, *running)):
+def has_room(job: Job, running: list[Job], pressure: float) -> bool:
+    if any(each.first_failure is not None for each in (job, *running)):
         return not running
-    alike = sum(("busy" in other.marks) == ("busy" in job.marks) for other in running)
+    alike = [it for it in running if ("computes" in it.marks) == ("computes" in job.marks)]
+    if "computes" in job.marks:
+        return sum(CORES if "parallel" in other.marks else 1 for other in alike) < CORES
+    if any("alone" in each.marks for each in (job, *alike)):
+        return not alike
+    if any(time.monotonic() - other.began < SETTLE for other in alike):
+        return False
+    busy = sum("busy" in other.marks for other in alike)
     if "busy" in job.marks:
-        return alike == 0 or (alike < CORES and (load < CORES or alike == len(running)))
-    return alike < 2 * CORES or (alike < 8 * CORES and load < 2 * CORES)
+        return busy == 0 or (busy < CORES and (pressure < CROWDED or busy == len(alike)))
+    return len(alike) - busy < 3 * CORES or (len(alike) < 10 * CORES and pressure < CROWDED)
 
 
 def start(job: Job) -> int:
     job.log.parent.mkdir(parents=True, exist_ok=True)
     job.began = time.monotonic()
+    priority = LOWEST_PRIORITY if "computes" in job.marks else []
     with job.log.open("w") as log, open(os.devnull) as nothing:
         files = enumerate((nothing, log, log))
         # Linux shares the cores among sessions first, so a job with many busy threads delays the
         # timers of the others no more than one thread would. Not every Python can pass `setsid`.
         return os.posix_spawnp(
             "setsid",
-            ["setsid", "env", *job.command],
+            ["setsid", *priority, "env", *job.full_command()],
             os.environ,
             file_actions=[(os.POSIX_SPAWN_DUP2, file.fileno(), to) for to, file in files],
             setsigdef=(signal.SIGINT, signal.SIGQUIT, signal.SIGPIPE),
@@ -121,10 +71,17 @@ def resume(jobs: list[Job], results: JobResults) -> list[Job]:
     return [job for job in jobs if job in left]
 
 
+def to_run_again(jobs: list[Job]) -> Job | None:
+    """None once a job has failed for good, since the run fails whatever the others do."""
+    failed = [job for job in jobs if job.passed is False]
+    return failed[0] if failed and all(job.may_run_again for job in failed) else None
+
+
 def run(jobs: list[Job], running: dict[int, Job]) -> None:
-    results = JobResults()
-    waiting, load = resume(jobs, results), 0.0
+    results, pressure = JobResults(), CpuPressure()
+    waiting = resume(jobs, results)
     while True:
+        time.sleep(TICK)
         while running and (ended := os.wait4(-1, os.WNOHANG))[0]:
             pid, status, usage = ended
             job = running.pop(pid)
@@ -137,14 +94,27 @@ def run(jobs: list[Job], running: dict[int, Job]) -> None:
             print(f"{verdict} - {job.name} ({took:.1f} s, {cpu:.1f} s of CPU)", flush=True)
         ready = [job for job in waiting if all(other.passed for other in job.needs)]
         if not ready and not running:
-            return
-        load += (runnable() - load) * TICK / SETTLE / 2
-        others = list(running.values())
-        chosen = next((job for job in ready if has_room(job, others, load)), None)
-        if chosen and all(time.monotonic() - other.began > SETTLE for other in others):
+            if not (again := to_run_again(jobs)):
+                return
+            print(f"again, alone: {again.name}", flush=True)
+            again.first_failure = again.log.read_text(errors="replace")
+            running[start(again)] = again
+        if running and any("alone" in job.marks for job in waiting):
+            # These come first, while there is enough to compute beside them.
+            ready = [job for job in ready if job.marks & {"alone", "computes"}]
+        others, share = list(running.values()), pressure.share()
+        if chosen := next((job for job in ready if has_room(job, others, share)), None):
             waiting.remove(chosen)
             running[start(chosen)] = chosen
-        time.sleep(TICK)
+
+
+def print_flaky(jobs: list[Job]) -> None:
+    flaky = [job for job in jobs if job.passed and job.first_failure is not None]
+    for job in flaky:
+        print(f"the first run of {job.name}:")
+        print(textwrap.indent(job.first_failure or "", "  | ", lambda _: True).rstrip("\n"))
+    for job in flaky:
+        print(f"flaky: {job.name} failed, and then passed alone")
 
 
 def print_totals(jobs: list[Job]) -> None:
@@ -182,7 +152,10 @@ def main() -> None:
             print(f"interrupted: {job.log}")
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(pid, signal.SIGTERM)
-    print(f"took {time.monotonic() - began:.0f} s")
+    print_flaky(jobs)
+    times = os.times()
+    cpu = times.children_user + times.children_system
+    print(f"took {time.monotonic() - began:.0f} s, and {cpu:.0f} s of CPU")
     print_totals(jobs)
     sys.exit(0 if all(job.passed for job in jobs) else 1)
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The suites of scripts/test.sh, which defines prepare, waits, computes, busy, alone, needs, early, only and c_tests. CI runs every file of
+# The suites of scripts/test.sh, which defines the verbs that they are written in. CI runs every file of
 # its suites, and INTERREX_TESTS=all adds only seeds, versions and faults. tests/tooling/test_what_runs_where.py checks that.
 
 # The limit only ends a hang. In full, the simulation of groups under ASan takes half an hour of a core.
@@ -11,6 +11,9 @@ mapfile -t node_tests < <(tests_in tests/node '*.test.*js')
 mapfile -t python_tests < <(tests_in tests/python 'test_*.py')
 mapfile -t docs_tests < <(tests_in tests/docs 'test_*.py' && tests_in tests/docs '*.test.*js')
 long_tests="^($(grep '^[^#]' scripts/long-tests.txt | paste -sd '|'))"
+# A job in real time that fails is run once more, alone. Not so the sanitizers and the random trials, whose rare failures are bugs.
+never_again='^(asan|tsan)/|^valgrind|trial|^linearizability/|chaos/(agreement|postgres|redis)|runtime/threads$|/stream-property'
+never_again+='|/test_value_history|^recipes/(faults|test_(call_faults|mqtt_gateway|tenant_events))'
 
 # ---- make test ---------------------------------------------------------------------------------------
 
@@ -27,9 +30,12 @@ selection_quick() {
     only "^(?!$long_tests)"
 }
 
-selection_long() {
+# The order matters among the early jobs: those that take longest come first.
+selection_ci() {
+    local suite
+    for suite in application package recipes compat packed api; do "suite_$suite"; done
     languages
-    only "$long_tests"
+    for suite in asan new lint types; do "suite_$suite"; done
 }
 
 # The tests of C and of the command are filed by layer and by verb, so their names are listed here.
@@ -71,22 +77,9 @@ suite_lint() {
     computes lint/names scripts/check_names.py
 }
 
-# test_programs BUILD-DIRECTORY LEFT-OUT-REGEX: the targets that c_tests runs.
-test_programs() {
-    compile "$1" build.ninja >&2 # listing targets does not pick up new test files
-    ninja -C "$1" -t targets all | sed -nE 's,^test_([a-z]+)_([a-z0-9_]+): phony$,\1/\2,p; s,^example_([a-z0-9_]+): phony$,example/\1,p' |
-        grep -Pv "$2" | sed '/^example/! s,^,test_,; s,/,_,'
-}
-
-build_c_tests() {
-    local programs=(all)
-    [ -z "${c_left_out:-}" ] || mapfile -t programs < <(test_programs build "$c_left_out")
-    scripts/build.sh "${programs[@]}"
-}
-
 suite_c() {
-    prepare build_c_tests
-    c_tests '' build '^$' "$(share "INTERREX_SEEDS=${INTERREX_SEEDS:-60}" env)" "${limited[@]}"
+    prepare scripts/build.sh
+    c_tests '' build "${c_left_out:-^$}" "$(share "INTERREX_SEEDS=${INTERREX_SEEDS:-60}" env)" "${limited[@]}"
 }
 
 # Two suites need these packages, and two installations at once would collide.
@@ -117,7 +110,8 @@ suite_types() {
     computes types/mypy mypy --strict bindings/python/interrex
 }
 
-# Loading the plugins that these tests do not use would take a quarter of pytest's start-up time.
+# Loading the plugins that these tests do not use would take a quarter of pytest's start-up time. The short files of a folder share
+# that time, and their servers.
 pytest_files() {
     local file job options
     for file in "$@"; do
@@ -131,6 +125,7 @@ pytest_files() {
         */test_beside_plain.py) options=(-n 3 --maxschedchunk 1 -rfEP) ;;
         esac
         waits "$job" "${offline[@]}" pytest -q --durations=3 -pno:{cacheprovider,anyio} "${options[@]}" "$file"
+        [[ $file != tests/@(python|cli)/* || ${file#tests/} =~ $long_tests ]] || group "$job" "${job%/*}/shared"
         [[ $file != */frameworks/test_servers.py ]] || alone "$job" # three servers boot at once
         [[ $file != */jobs/test_job_effects.py ]] || alone "$job" # all rows share one interpreter, with a second to spare
     done
@@ -200,7 +195,7 @@ suite_nest() {
     needs nest/example nest/compile-example
 }
 
-# ---- make test-more ----------------------------------------------------------------------------------
+# ---- the rest of CI ----------------------------------------------------------------------------------
 
 suite_api() { pytest_folder tests/api-trial; }
 
@@ -209,14 +204,14 @@ suite_recipes() {
     computes recipes/install-mosquitto scripts/bootstrap.sh mosquitto curl
     needs recipes/test_mqtt_gateway.py recipes/install-mosquitto
     install_queues
-    computes recipes/feed-trial "${offline[@]}" node --test --test-reporter=spec tests/feed-trial/{stalls,trial}.test.js
+    heavy recipes/feed-trial "${offline[@]}" node --test --test-reporter=spec tests/feed-trial/{stalls,trial}.test.js
     needs recipes/feed-trial node/install-queues
     waits recipes/queue-trial "${offline[@]}" node --test --test-reporter=spec tests/queue-trial/{judge,trial}.test.js
     needs recipes/queue-trial node/install-queues
     waits recipes/outbox-trial "${offline[@]}" node --test --test-reporter=spec tests/outbox-trial/trial.test.js
     needs recipes/outbox-trial node/install-queues
     node_file tests/planned-failover/recipe.test.js
-    computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py # it has limits of its own
+    heavy recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py # it has limits of its own
     early recipes/test_beside_plain.py
     # Each of these can fill two cores, and starved members lose their leases.
     needs recipes/test_tenant_events.py recipes/test_mqtt_gateway.py
@@ -241,7 +236,7 @@ install_packed() {
 }
 
 on_packed() { # CHECK NEST SCRIPT ARGUMENT...
-    computes "packed/$1-$2" "${offline[@]}" node "${@:3}"
+    heavy "packed/$1-$2" "${offline[@]}" node "${@:3}"
     needs "packed/$1-$2" "packed/install-$2"
 }
 
@@ -268,8 +263,9 @@ installations=(add bundler clean_clone cmake_alone deploy nest_git next npm_git 
 suite_package() {
     local file
     for file in tests/package/*.sh; do
-        [[ " lib published ${installations[*]} " = *" $(basename "$file" .sh) "* ]] || computes "${file#tests/}" "$file"
+        [[ " lib published readme ${installations[*]} " = *" $(basename "$file" .sh) "* ]] || computes "${file#tests/}" "$file"
     done
+    heavy package/readme.sh tests/package/readme.sh
     early package/readme.sh
 }
 
@@ -294,17 +290,14 @@ suite_application() {
 fixed_addresses=()
 if setarch -R true 2>/dev/null; then fixed_addresses=(setarch -R); fi
 
-# build_sanitized BUILD-DIRECTORY SANITIZERS LEFT-OUT-REGEX
-build_sanitized() {
-    local programs
-    echo "build: C tests with -fsanitize=$2"
+# configure_sanitized BUILD-DIRECTORY SANITIZERS
+configure_sanitized() {
     configure "$1" "-DINTERREX_SANITIZE=$2" "$(quickly -O1)"
-    mapfile -t programs < <(test_programs "$1" "$3")
-    compile "$1" "${programs[@]}"
+    compile "$1" build.ninja # which finds new test files
 }
 
 under_asan() { # LEFT-OUT-REGEX
-    prepare build_sanitized build/asan address,undefined "$1"
+    prepare configure_sanitized build/asan address,undefined
     c_tests asan/ build/asan "$1" "$(share INTERREX_SEEDS=10 env)" \
         ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1 \
         UBSAN_OPTIONS=print_stacktrace=1 "${limited[@]}" "${fixed_addresses[@]}"
@@ -317,18 +310,18 @@ not_in_asan="engine/|chaos/|sim/(several|preferences|partitions|changes|seeds|ti
 
 suite_asan() {
     under_asan "^($not_in_asan)"
-    computes valgrind "${offline[@]}" scripts/valgrind.sh
+    heavy valgrind "${offline[@]}" scripts/valgrind.sh
 }
 
-suite_compat() { computes compat scripts/compat.sh && early compat; }
+suite_compat() { heavy compat scripts/compat.sh && early compat; }
 
-suite_new() { computes lint/new scripts/lint-new.sh && early lint/new; }
+suite_new() { computes lint/new scripts/lint-new.sh && parallel lint/new; }
 
 # ---- make test-all -----------------------------------------------------------------------------------
 
 suite_install() {
     local name
-    for name in "${installations[@]}"; do computes "package/$name.sh" "tests/package/$name.sh"; done
+    for name in "${installations[@]}"; do heavy "package/$name.sh" "tests/package/$name.sh"; done
 }
 
 # The packed Nest module, seen by TypeScript and test runners.
@@ -354,12 +347,12 @@ suite_migrations() {
     needs migrations/tools.test.js migrations/install
 }
 
-suite_releases() { computes releases scripts/compat.sh all; }
+suite_releases() { heavy releases scripts/compat.sh all; }
 
 suite_sanitize() {
     under_asan "^(?!$not_in_asan)"
     # The simulator has one thread: there is nothing in it for TSan to see.
-    prepare build_sanitized build/tsan thread '^sim/'
+    prepare configure_sanitized build/tsan thread
     c_tests tsan/ build/tsan '^sim/' \
         TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1 "${limited[@]}" "${fixed_addresses[@]}"
     alone tsan/runtime/many # its renewals take over a third of a core
@@ -369,7 +362,7 @@ suite_sanitize() {
 suite_tidy() { computes lint/tidy LINT_RELEASE= scripts/lint-new.sh clang-tidy; }
 
 # The macOS and Windows workflows' steps. They run several test files at a time, which fills the cores.
-suite_workflows() { computes workflows "${limited[@]}" tests/ports/rehearse.sh && alone workflows; }
+suite_workflows() { heavy workflows "${limited[@]}" tests/ports/rehearse.sh && alone workflows; }
 
 suite_cross() { computes cross-check scripts/cross-check.sh && early cross-check; }
 

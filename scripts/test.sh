@@ -13,15 +13,25 @@ trap 'rm -rf "$run" "$clusters"' EXIT
 
 plan() { (IFS=$'\t' && echo "$*" >>"$run/plan"); }
 
-prepare() { [ -n "$is_dry" ] || "$@"; }          # COMMAND...: a build, which ends before any job begins
-waits() { plan job "$@"; }                       # NAME COMMAND...: a job that mostly waits; env runs the command
-busy() { plan busy "$@"; }                       # NAME...: these keep a core busy
-computes() { waits "$@" && busy "$1"; }          # NAME COMMAND...
-alone() { plan alone "$@"; }                     # NAME...: short jobs that miss deadlines on a shared core
+prepare() { [ -n "$is_dry" ] || "$@"; }          # COMMAND...: it ends before any job begins
+waits() { plan job "$@"; }                       # NAME COMMAND...: a job in real time, which mostly waits; env runs the command
+busy() { plan busy "$@"; }                       # NAME...: these are in real time too, but keep a core busy
+heavy() { waits "$@" && busy "$1"; }             # NAME COMMAND...
+computes() { waits "$@" && plan computes "$1"; } # NAME COMMAND...: a job without deadlines, which gets the time that the others leave
+parallel() { plan parallel "$@"; }               # NAME...: these compute on every core
+alone() { plan alone "$@"; }                     # NAME...: short jobs that miss deadlines beside other jobs in real time
 early() { plan early "$@"; }                     # NAME...: long jobs, and those that others need, begin first
 needs() { plan needs "$@"; }                     # NAME EARLIER...
+group() { plan group "$@"; }                     # NAME GROUP: without a mark, it shares a process with that group's other files
+once() { plan once "$1"; }                       # REGEX: these are not run again after a failure, nor is a job that computes
 only() { plan only "$1"; }                       # REGEX: of the jobs so far, these run, with those that they need
-c_tests() { plan ctest "$@"; }                   # PREFIX BUILD-DIRECTORY LEFT-OUT-REGEX LAUNCHER...
+
+# c_tests PREFIX BUILD-DIRECTORY LEFT-OUT-REGEX LAUNCHER...: CTest's tests, and the job that builds them.
+c_tests() {
+    computes "${1}build/c-tests" bash -c '. scripts/cmake.sh && compile_tests "$@"' - "$2" "$3"
+    parallel "${1}build/c-tests" && early "${1}build/c-tests"
+    plan ctest "$1" "${1}build/c-tests" "${@:2}"
+}
 
 # ---- the run -----------------------------------------------------------------------------------------
 
@@ -39,6 +49,7 @@ for suite in "${suites[@]}"; do
         { echo "test: no suite is called $suite; there are: $(compgen -A function suite_ | cut -c 7- | xargs)" >&2; exit 2; }
     "$function"
 done
+once "$never_again"
 if [ -n "$is_dry" ]; then cat "$run/plan" && exit; fi
 
 # On a disk, one fsync of a database can wait seconds for what another job has written.

@@ -61,7 +61,7 @@ def row_of(*lines, **jobs):
 
 def test_a_row_resumes_with_its_failed_jobs_and_names_them(test_all, capsys):
     jobs = {"good": "true", "install": "true", "flaky": "test -e build/fixed"}
-    row = row_of("needs\tflaky\tinstall", "alone\tgood", **jobs)
+    row = row_of("needs\tflaky\tinstall", "alone\tgood", "once\tflaky", **jobs)
     assert test_all(one=row) == (1, ["one", *jobs])
     assert test_all(one=row) == (1, ["one", "install", "flaky"])
     pathlib.Path("build/fixed").touch()

@@ -11,7 +11,7 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "scripts"))
-from run_jobs import read_plan  # noqa: E402
+from job_plan import read_plan  # noqa: E402
 
 SUITES = set(re.findall(r"(?m)^suite_(\w+)\(", (ROOT / "scripts/suites.sh").read_text()))
 # Wider than what the suites look for, so that a file with another convention's name is noticed.
@@ -52,7 +52,7 @@ def files_of(job):
         area, _, topic = job.name.partition("/")
         stem = f"tests/{area}/{'fuzz' if area == 'fuzz' else 'test'}_"
         found = {f"{stem}{topic}.c"}
-        if job.command[-1] == topic.rpartition("_")[2] or job.command[-1] == "false":
+        if job.ctest and job.full_command()[-1] in (topic.rpartition("_")[2], "false"):
             found.add(f"{stem}{topic.rpartition('_')[0]}.c")
     compiled = re.compile(r"^\.test/(.*)\.js$")
     return found | {compiled.sub(r"nestjs-module/test/\1.ts", word) for word in job.command}
@@ -65,15 +65,14 @@ def planned(*suites, tests=""):
     plan = re.sub(r"(?m)^\w+\t(asan|tsan|portable|published)/.*\n", "", plan)
     with pytest.MonkeyPatch.context() as patch:
         patch.chdir(ROOT)
-        jobs = read_plan(plan, "")
-    return {name for job in jobs for name in files_of(job)} & repository_tests()
+        return {name for job in read_plan(plan, "") for name in files_of(job)} & repository_tests()
 
 
 def runs_of_ci():
     """The arguments of each call of test.sh."""
-    targets = re.findall(r"(?m)^make (\S+)$", (ROOT / ".ci/run").read_text())
+    [goals] = re.findall(r"(?m)^make (.+)$", (ROOT / ".ci/run").read_text())
     # Without the variables of a make that is running this test.
-    recipes = output_of("make", "--dry-run", *targets, MAKEFLAGS="", FEATURE="")
+    recipes = output_of("make", "--dry-run", *goals.split(), MAKEFLAGS="", FEATURE="")
     return [words.split() for words in re.findall(r"(?m)^scripts/test\.sh (.*)", recipes)]
 
 
@@ -105,7 +104,7 @@ def test_a_full_run_adds_no_file_to_the_suites_of_ci():
 def test_the_table_lists_exactly_the_suites_that_ci_omits():
     def job_names(*suites):
         plan = output_of("scripts/test.sh", "--plan", *suites, INTERREX_TESTS="")
-        return set(re.findall(r"(?m)^(?:job\t[^\t]+|ctest\t[^\t]*\t[^\t]+\t[^\t]+)", plan))
+        return set(re.findall(r"(?m)^(?:job\t[^\t]+|ctest\t[^\t]*(?:\t[^\t]+){3})", plan))
 
     in_ci = set().union(*(job_names(*words) for words in runs_of_ci()))
     assert {suite for suite in SUITES if job_names(suite) - in_ci} == suites_outside_ci()

@@ -58,7 +58,7 @@ static int await_feed(const cli_checked *c, cli_observer *feed)
     feed->first = cli_sight(feed->election);
     /* A named feed is judged even if the store lacks it, as after a loss of data. */
     const bool is_named = c->arguments->rest_count > 0;
-    atomic_store(&feed->election->is_expected_feed, is_named);
+    atomic_store(&irx__monitoring_of(feed->election)->is_expected_feed, is_named);
     if (status == CLI_DONE && is_named && !cli_feed_exists(feed)) {
         cli_say("the store has no feed %s; waiting to see whether an instance starts it",
                 feed->election->settings.name);

@@ -22,10 +22,10 @@ enum {
  * successor has to renew too, because for a moment the ledger still shows its predecessor's jobs as live. */
 static cli_presence leader_of(irx_election *election, cli_sighting *first, cli_presence vacant)
 {
-    pthread_mutex_lock(&election->lock);
+    irx__election_lock(election);
     const irx_id holder = election->roster.holder;
     const int64_t renewed_ns = election->roster.holder_news_ns;
-    pthread_mutex_unlock(&election->lock);
+    irx__election_unlock(election);
     irx_status status;
     irx_election_status(election, &status);
     if (atomic_load(&election->onsets.unanswered_ms) > 0) {
@@ -48,10 +48,10 @@ static cli_presence leader_of(irx_election *election, cli_sighting *first, cli_p
 static int64_t elected_ms_of(irx_election *election)
 {
     const irx__successions *successions = &election->successions;
-    pthread_mutex_lock(&election->lock);
+    irx__election_lock(election);
     const int64_t elected_ms =
         successions->count > 0 ? successions->list[successions->count - 1].note.since_ms : 0;
-    pthread_mutex_unlock(&election->lock);
+    irx__election_unlock(election);
     return elected_ms;
 }
 

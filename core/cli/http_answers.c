@@ -62,12 +62,6 @@ static int tell_leader(FILE *to, const cli_exposure *exposure)
     return leads ? 200 : 503;
 }
 
-static int nothing(void *argument)
-{
-    (void)argument;
-    return 200;
-}
-
 /* With details, `text` may hold a member's label. */
 static void write_finding(FILE *to, const char *kind, const char *text)
 {
@@ -94,7 +88,8 @@ static int tell_health(FILE *to, const cli_exposure *exposure)
         write_finding(to, irx__problem_kind_text(problem->kind), problem->name);
     }
     irx__problems_free(&problems);
-    return irx__loop_call(election->loop, nothing, NULL);
+    irx__election_ping(election);
+    return 200;
 }
 
 static int tell_readiness(FILE *to, const cli_exposure *exposure)

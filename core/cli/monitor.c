@@ -89,15 +89,15 @@ static void show_once_read(const cli_monitor *m)
     irx_error why;
     if (m->observer &&
         (has_told(m->observer, IRX_SETTLED) || irx__jobs_obstacle(m->observer, &why) > 0)) {
-        atomic_store(&m->election->monitor, m->observer);
+        atomic_store(&irx__monitoring_of(m->election)->monitor, m->observer);
     }
-    bool has_all =
-        m->has_listed && (atomic_load(&m->election->monitor) || !m->election->class->has_value);
+    bool has_all = m->has_listed && (atomic_load(&irx__monitoring_of(m->election)->monitor) ||
+                                     !m->election->class->has_value);
     for (cli_observer *feed = m->feeds; feed; feed = feed->next) {
         feed->has_started = has_told(feed->election, IRX_STARTED) || feed->has_started;
         has_all = has_all && feed->has_started;
     }
-    atomic_store(&m->election->awaits_monitor, !has_all);
+    atomic_store(&irx__monitoring_of(m->election)->awaits_monitor, !has_all);
 }
 
 static void follow(cli_monitor *m, bool wants_locks)
@@ -121,8 +121,8 @@ static void follow(cli_monitor *m, bool wants_locks)
 
 static void rest(cli_monitor *m)
 {
-    atomic_store(&m->election->awaits_monitor, true);
-    atomic_store(&m->election->monitor, NULL);
+    atomic_store(&irx__monitoring_of(m->election)->awaits_monitor, true);
+    atomic_store(&irx__monitoring_of(m->election)->monitor, NULL);
     cli_observers_close(&m->feeds);
     cli_monitor_locks_clear(&m->locks, m->election);
     if (m->observer) {
@@ -168,7 +168,7 @@ cli_monitor *cli_monitor_begin(const cli_arguments *arguments, irx_election *ele
             .arguments = arguments, .election = election, .lock = PTHREAD_MUTEX_INITIALIZER};
         irx__thread_cond_init(&m->changed);
         if (irx__thread_create(&m->thread, run, m) == 0) {
-            atomic_store(&election->awaits_monitor, true);
+            atomic_store(&irx__monitoring_of(election)->awaits_monitor, true);
             return m;
         }
         pthread_cond_destroy(&m->changed);

@@ -76,9 +76,9 @@ static char *print_held(const cli_observer *observers, const char *owner)
 
 static void show(cli_monitor_locks *locks, irx_election *election, char *fields)
 {
-    pthread_mutex_lock(&election->lock);
-    election->observed_locks = fields;
-    pthread_mutex_unlock(&election->lock);
+    irx__election_lock(election);
+    irx__monitoring_of(election)->observed_locks = fields;
+    irx__election_unlock(election);
     free(locks->shown);
     locks->shown = fields;
 }

@@ -18,7 +18,7 @@ irx_election *cli_observe(const cli_arguments *arguments, const char *url, const
     if (!cli_make(url, &options, &election)) {
         return NULL;
     }
-    atomic_store(&election->is_monitor, true);
+    atomic_store(&irx__monitoring_of(election)->is_monitor, true);
     irx_election_start(election);
     return election;
 }

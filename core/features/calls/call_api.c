@@ -156,7 +156,7 @@ bool irx__calls_claim(irx_election *e, uint64_t ticket)
     }
     pthread_mutex_unlock(&calls->mutex);
     if (is_queued && !starts) {
-        irx__loop_poke(e->loop, e);
+        irx__election_wake(e);
     }
     return starts;
 }
@@ -185,7 +185,7 @@ int irx_election_answer(irx_election *e, uint64_t ticket, irx_call_outcome outco
             fits ? length : 0);
     }
     pthread_mutex_unlock(&calls->mutex);
-    irx__loop_poke(e->loop, e);
+    irx__election_wake(e);
     return !is_running ? IRX_ESTATE : fits ? 0 : IRX_ETOOLARGE;
 }
 
@@ -225,12 +225,12 @@ static int add(irx__calls *calls, const irx_call *asked, const irx__call_frame *
     const int64_t timeout_ms = asked->timeout_ms ? asked->timeout_ms : IRX_CALL_DEFAULT_MS;
     irx_token token;
     const bool is_nested = irx__holds(e, &token) && token.term == asked->within_term;
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const bool is_draining = is_nested || (!e->wanted && irx__owners_has_partition(e));
     const uint64_t life = is_draining ? e->outbox.life : e->wanted ? e->outbox.lives : 0;
     /* A group can have stopped before its binding reports the revocations. */
     const bool is_stopped = life <= e->outbox.ended_life;
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     if (is_stopped) {
         return irx__error_set(error, IRX_ESTOPPED,
                               "cannot make a call: this member is stopped, or not started yet");
@@ -282,7 +282,7 @@ int irx_election_ask(irx_election *e, const irx_call *call, uint64_t *ticket, ir
     failed = add(calls, call, &request, ticket, error);
     pthread_mutex_unlock(&calls->mutex);
     if (!failed) {
-        irx__loop_poke(e->loop, e);
+        irx__election_wake(e);
     }
     return failed;
 }
@@ -295,7 +295,7 @@ int irx_election_cancel(irx_election *e, uint64_t ticket)
     }
     const bool is_open = irx__caller_cancel(&calls->caller, ticket);
     pthread_mutex_unlock(&calls->mutex);
-    irx__loop_poke(e->loop, e);
+    irx__election_wake(e);
     return is_open ? 0 : IRX_ESTATE;
 }
 

@@ -34,9 +34,9 @@ static bool is_repeat(irx_election *e, const irx__request *frame)
     if (!e->outbox.is_blocked || frame->cookie != 0) {
         return false;
     }
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const bool is_queued = irx__frame_queue_has(&e->outbox.asked, frame);
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     return is_queued;
 }
 
@@ -195,7 +195,7 @@ static irx__reply start(void *owner, const irx__incoming *call, const irx__call_
     slot->event.from = call->from.session;
     slot->event.token = token;
     slot->event.from_leader = is_nested;
-    atomic_fetch_add(&e->work, !is_group);
+    irx__election_add_work(e, !is_group);
     irx__drive_hand(e, slot);
     return IRX__REPLY_DONE;
 }

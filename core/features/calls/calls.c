@@ -2,12 +2,10 @@
 #include "features/calls/calls.h"
 
 #include "engine/session.h"
-#include "engine/steady.h"
 #include "features/features.h"
 #include "features/groups/grouping.h"
 #include "features/groups/owners.h"
 #include "os/clock.h"
-#include "runtime/drive.h"
 
 #include <stdlib.h>
 
@@ -143,11 +141,11 @@ static void receive(irx__calls *calls, const irx_message *message)
     const irx__call_facts facts = lock(calls);
     const irx__call_address from = {message->from, message->holder};
     const bool is_frame = deliver(calls, &facts, from, message->data, message->length);
-    irx__count(is_frame ? &e->counters.messages_received : &e->counters.messages_dropped);
+    irx__election_count_message(e, !is_frame);
     step(calls, &facts);
     pthread_mutex_unlock(&calls->mutex);
     if (calls->stop_until_ns != 0 || irx__outbox_has_asked(e)) {
-        irx__loop_poke(e->loop, e);
+        irx__election_wake(e);
     }
 }
 
@@ -159,7 +157,7 @@ void irx__calls_sent(irx_election *e, const irx__request *frame, int code)
         const irx__call_facts facts = lock(calls);
         irx__caller_unsent(&calls->caller, &facts, frame->cookie, code);
         pthread_mutex_unlock(&calls->mutex);
-        irx__loop_poke(e->loop, e);
+        irx__election_wake(e);
     }
 }
 
@@ -203,9 +201,9 @@ static void notice(void *state, irx__notice what, const void *data)
 static bool is_draining_group(const irx__calls *calls)
 {
     irx_election *e = calls->election;
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const bool has_partition = irx__owners_has_partition(e);
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     return has_partition || (irx__grouping_of(e) && calls->callee.open_count > 0);
 }
 
@@ -242,18 +240,15 @@ static bool delays_stop(irx__calls *calls)
                        (irx__caller_is_waiting(&calls->caller, &facts) ||
                         is_draining_group(calls) || awaits_probes(calls, &facts));
     if (awaits_store && facts.now_ns >= calls->stop_until_ns) {
-        irx__engine_end_patience(e->engine);
+        irx__election_end_patience(e);
     }
     if (!waits && irx__grouping_of(e)) {
         close_term(calls, &facts, 0);
     }
     calls->stop_until_ns = waits ? calls->stop_until_ns : 0;
     pthread_mutex_unlock(&calls->mutex);
-    if (waits && !e->stands_down) {
-        e->stands_down = true;
-        irx__engine_expect_stop(e->engine);
-        irx__standing_apply(e);
-        irx__drive_feed(e, &(irx_input){.kind = IRX_IN_HINT});
+    if (waits) {
+        irx__election_stand_down(e);
     }
     return waits;
 }

@@ -96,10 +96,10 @@ bool irx__feed_report_read(irx_election *e, irx__feed_report *report)
     if (!strstr(e->settings.name, IRX__FEED_INFIX)) {
         return false;
     }
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const bool has_value = e->value && e->value->version.term > 0;
     yyjson_doc *document = has_value ? yyjson_read(e->value->data, e->value->length, 0) : NULL;
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     yyjson_val *root = yyjson_doc_get_root(document);
     if (!is_between(yyjson_obj_get(root, "feed"), 1, 1)) {
         yyjson_doc_free(document);

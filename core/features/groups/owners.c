@@ -122,7 +122,7 @@ irx_id irx__owners_locate(irx_election *e, irx__call_frame *request)
 {
     const void *key = request->key;
     const size_t length = request->key_length, within = request->within_partition - 1;
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const irx__grouping *g = current_grouping(e);
     request->is_nested = g && within == irx_partition_of(key, length, g->list.count);
     request->is_from_drain = g && leads(e, g, within, true) && !leads(e, g, within, false);
@@ -132,16 +132,16 @@ irx_id irx__owners_locate(irx_election *e, irx__call_frame *request)
         const irx__route route = route_of(e, key, length);
         target = request->is_from_drain && !irx_id_none(route.owner) ? route.owner : route.target;
     }
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     return target;
 }
 
 bool irx__owners_is_here(irx_election *e, const irx__call_frame *request, bool is_nested)
 {
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const bool is_here = leads_key(e, request->key, request->key_length,
                                    irx__drain_is_reached(is_nested, request->is_from_drain));
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     return is_here;
 }
 
@@ -158,10 +158,10 @@ int irx_election_owner(irx_election *e, const void *key, size_t length, irx_memb
     if (failed) {
         return failed;
     }
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const irx_id session = leads_key(e, key, length, true) ? e->session
                            : e->wanted                     ? route_of(e, key, length).owner
                                                            : (irx_id){0, 0};
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     return irx_election_member(e, session, owner);
 }

@@ -30,9 +30,9 @@ static void look(void *runner, irx__set *leads)
 
 static bool is_eligible(irx_election *e)
 {
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const bool is_asked = e->asked.is_eligible;
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     return is_asked;
 }
 
@@ -210,9 +210,9 @@ static bool is_at_rest(const irx_partitions *group)
 static bool has_ended_unasked(const irx_partitions *group, size_t partition)
 {
     irx_election *e = group->elections[partition];
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const bool has_ended = !e->wanted && irx__set_has(&group->started, partition);
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     return has_ended;
 }
 

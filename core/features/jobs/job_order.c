@@ -70,8 +70,8 @@ void irx__job_order_hand_over(irx_election *e, const char *job, int64_t tick, si
     for (size_t i = 0, seen = 0; count > 0 && i < e->roster.count; i++) {
         if (tick_of(e, i, job) == tick && seen++ == turn % count &&
             irx_election_transfer(e, e->roster.members[i].session) == 0) {
-            irx__recorder_add(&e->recorder, irx__clock_wall_ns(),
-                              "another member waits with an earlier tick: handing over");
+            irx__election_record(e, irx__clock_wall_ns(),
+                                 "another member waits with an earlier tick: handing over");
         }
     }
 }

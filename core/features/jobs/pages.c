@@ -3,7 +3,6 @@
 
 #include "base/digits.h"
 #include "base/error.h"
-#include "engine/register.h"
 #include "features/features.h"
 #include "os/clock.h"
 #include "runtime/drive.h"
@@ -47,7 +46,7 @@ static void name_page(const char *owner, size_t index, char name[IRX_NAME_MAX + 
 static void wake_owner(void *argument)
 {
     irx_election *owner = argument;
-    irx__loop_poke(owner->loop, owner);
+    irx__election_wake(owner);
 }
 
 static bool open_page(irx_election *owner, irx__pages *pages)
@@ -60,7 +59,7 @@ static bool open_page(irx_election *owner, irx__pages *pages)
     if (!page) {
         return false;
     }
-    irx__events_on_ready(&page->events, wake_owner, owner);
+    irx__child_on_ready(page, wake_owner, owner);
     pages->elections[pages->count++] = page;
     if (irx__saved_restore_page(page, &pages->trouble) != 0) {
         pages->opens_at_ns = irx__clock_boot_ns() + YIELD_NS; /* retiring causes a turn */
@@ -82,7 +81,7 @@ static size_t print_meta(irx_id session, char meta[35])
 static void forget_obstacles(irx_election *page, irx__page_role role)
 {
     if (role == IRX__PAGE_IDLE || page->obstacles.is_of_write) {
-        page->obstacles = (irx__obstacles){0};
+        irx__child_forget_obstacles(page);
     }
 }
 
@@ -109,13 +108,11 @@ static void steer(const irx_election *owner, irx__pages *pages, size_t index, ir
     if (role == IRX__PAGE_IDLE) {
         return;
     }
-    memcpy(page->meta, meta, length);
-    page->seat.meta_length = length;
-    irx__election_recast(page, role == IRX__PAGE_OWN, can_overtake(page));
-    if (reports) {
-        page->options.hidden = false;
-        irx__engine_show(page->engine);
-    }
+    irx__child_recast(page, (irx__child_role){.is_candidate = role == IRX__PAGE_OWN,
+                                              .overtakes = can_overtake(page),
+                                              .is_shown = reports,
+                                              .meta = meta,
+                                              .meta_length = length});
     irx_election_start(page);
 }
 

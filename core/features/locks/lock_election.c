@@ -1,7 +1,6 @@
 /* Opens, starts and stops the election of one key. It decides only how many keys start at once. */
 #include "base/digits.h"
 #include "base/error.h"
-#include "engine/register.h"
 #include "features/locks/lock_note.h"
 #include "features/locks/lock_table.h"
 #include "os/clock.h"
@@ -26,7 +25,7 @@ static void wake(void *argument)
     pthread_mutex_lock(&key->locks->mutex);
     irx__lock_key_mark(key);
     pthread_mutex_unlock(&key->locks->mutex);
-    irx__loop_poke(owner->loop, owner);
+    irx__election_wake(owner);
 }
 
 /* A brief lock is not worth a request for its note. A row that is yet to be written takes it along. */
@@ -85,12 +84,7 @@ irx_election *irx__lock_key_open(irx__lock_key *key, irx__lease lease)
     if (state) {
         *state = key;
         key->election = e;
-        e->unread_kinds = UNREAD_KINDS;
-        irx__events_shrink(&e->events);
-        /* Without its lock, under which `wake` takes the mutex that is held here. No other thread
-         * knows this election yet. */
-        e->events.ready = wake;
-        e->events.ready_argument = key;
+        irx__child_on_ready_lean(e, UNREAD_KINDS, wake, key);
     } else if (e) {
         irx__election_retire(e);
         irx__error_set(&key->refusal, IRX_ENOMEM, "out of memory for a lock");
@@ -107,37 +101,33 @@ irx__sight *irx__lock_sight(const irx__lock_key *key)
 /* False, with the key's `refusal`, if its election cannot be opened. */
 static bool prepare(irx__lock_key *key, irx__lease lease)
 {
+    irx_election *owner = key->locks->owner;
     irx_election *e = key->election;
     if (!e) {
         e = irx__lock_key_open(key, lease);
         if (!e) {
             return false;
         }
-        e->options.ephemeral = e->class->forgets;
-        irx__election_recast(e, true, false);
-        irx__engine_make_lock(e->engine, e->options.ephemeral);
-        irx__engine_share_row_check(e->engine, &e->owner->row_check);
+        irx__child_make_lock(e);
     }
-    e->owner->seat.lock_lease_ns = irx__lock_lease(e->owner, (irx_lock_options){0}).timeout_ns;
+    irx__election_allow_sweeps(owner, irx__lock_lease(owner, (irx_lock_options){0}).timeout_ns);
     /* Elections that start in the same turn belong to the crowd before they are active. */
-    irx__lock_apply_lease(e, lease, key->locks->opening_count);
+    irx__lock_apply_lease(key, lease, key->locks->opening_count);
     if (e->asked.meta_length > 0) { /* the note of an earlier hold */
         irx_election_set_meta(e, "", 0, NULL);
     }
-    e->holder = (irx_id){0};
-    atomic_store(&e->sees_life, false);
+    irx__child_forget_holder(e);
     irx__contender_begin(&key->contender, irx__clock_boot_ns());
     key->locks->opening_count += key->opens_until_ns == 0;
-    key->opens_until_ns = irx__clock_boot_ns() + e->owner->options.timeout_ns;
+    key->opens_until_ns = irx__clock_boot_ns() + owner->options.timeout_ns;
     return true;
 }
 
 void irx__lock_key_adopt(irx__lock_key *key)
 {
     if (prepare(key, key->lease)) {
-        key->election->holder = key->direct.grant.session;
         key->direct.grant.process = irx__own_process(key->route->via); /* it may have reconnected */
-        irx__engine_adopt(key->election->engine, key->direct.grant);
+        irx__child_adopt(key->election, key->direct.grant);
         irx_election_start(key->election);
     }
 }
@@ -149,11 +139,7 @@ void irx__lock_key_compete(irx__lock_key *key)
     }
     irx_election *e = key->election;
     key->direct.needs_election = false;
-    irx__engine_recall(e->engine, *irx__lock_sight(key));
-    if (e->class->has_steady) {
-        irx__engine_begin_rowless(e->engine,
-                                  key->requests.first->deadline_ns > irx__clock_boot_ns());
-    }
+    irx__child_contend(e, *irx__lock_sight(key), key->requests.first->deadline_ns);
     irx_election_start(e);
 }
 

@@ -1,7 +1,6 @@
 /* Decides which lease a lock request gets. A key's election runs with that of its first request. The
  * record's takeover word stays the owner's, so that callers with different options can share a key. */
 #include "base/error.h"
-#include "engine/steady.h"
 #include "features/locks/lock_table.h"
 
 #include <inttypes.h>
@@ -78,10 +77,7 @@ static int64_t heartbeat_of(const irx_election *owner, irx__lease lease, size_t 
     return has_slack && owner->hub->active + opening >= CROWD_MIN ? beats * own_ns : own_ns;
 }
 
-void irx__lock_apply_lease(irx_election *e, irx__lease lease, size_t opening)
+void irx__lock_apply_lease(const irx__lock_key *key, irx__lease lease, size_t opening)
 {
-    e->options.timeout_ns = e->seat.timeout_ns = lease.timeout_ns;
-    e->is_steady = lease.is_steady;
-    e->options.heartbeat_ns = heartbeat_of(e->owner, lease, opening);
-    irx__engine_set_lease(e->engine, e->options.heartbeat_ns, lease.timeout_ns, lease.is_steady);
+    irx__child_set_lease(key->election, lease, heartbeat_of(key->locks->owner, lease, opening));
 }

@@ -15,10 +15,10 @@ void irx__lock_revocation(uint64_t term, char text[IRX__REVOCATION_SIZE])
 
 bool irx__lock_holder_is_reachable(irx_election *lock, irx_id holder)
 {
-    pthread_mutex_lock(&lock->lock);
+    irx__election_lock(lock);
     const irx_member *row = irx__roster_find(lock, holder);
     const bool lacks_presence = row && irx_id_none(row->process);
-    pthread_mutex_unlock(&lock->lock);
+    irx__election_unlock(lock);
     return lock->class->send && !lacks_presence;
 }
 

@@ -196,7 +196,7 @@ irx__lock_state irx__locks_take_for_job(irx_election *e, const char *job, void *
     irx__lock *lock = *handle;
     if (!lock) {
         *handle = lock = add(locks, job, 0, 0, false, why);
-        irx__loop_poke(e->loop, e);
+        irx__election_wake(e);
     }
     irx__lock_state state = IRX__LOCK_PENDING;
     if (lock) {
@@ -218,7 +218,7 @@ void irx__locks_read_for_job(irx_election *e, const char *job)
         pthread_mutex_lock(&locks->mutex);
         add(locks, job, 0, 0, true, &ignored);
         pthread_mutex_unlock(&locks->mutex);
-        irx__loop_poke(e->loop, e);
+        irx__election_wake(e);
     }
 }
 
@@ -231,7 +231,7 @@ bool irx__locks_doubt_for_job(irx_election *e, void *handle)
     lock->state = lock->state == IRX__LOCK_BUSY ? IRX__LOCK_PENDING : lock->state;
     irx__lock_key_mark(lock->key);
     pthread_mutex_unlock(&locks->mutex);
-    irx__loop_poke(e->loop, e);
+    irx__election_wake(e);
     return counts_anew;
 }
 
@@ -247,7 +247,7 @@ void irx__locks_release_for_job(irx_election *e, void *lock)
     pthread_mutex_lock(&locks->mutex);
     unlock(lock);
     pthread_mutex_unlock(&locks->mutex);
-    irx__loop_poke(e->loop, e);
+    irx__election_wake(e);
 }
 
 void irx__locks_abandon_run(irx_election *e, const char *job, uint64_t run)
@@ -269,7 +269,7 @@ void irx__locks_abandon_run(irx_election *e, const char *job, uint64_t run)
         }
     }
     pthread_mutex_unlock(&locks->mutex);
-    irx__loop_poke(e->loop, e);
+    irx__election_wake(e);
 }
 
 void *irx__locks_next_changed(irx_election *e)
@@ -310,11 +310,11 @@ static int request(irx_election *e, const irx_lock_request *asked, bool is_query
 {
     const irx_lock_options options = asked->options;
     irx__locks *locks = irx__feature_open(e, IRX__FEATURE_LOCKS);
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const bool is_wanted = e->wanted || (locks && atomic_load(&locks->outlasts_stop));
-    *tickets = (irx_lock){e->outbox.last_number + 1, e->outbox.last_number + 2};
-    e->outbox.last_number += 2;
-    pthread_mutex_unlock(&e->lock);
+    const uint64_t first = irx__election_take_tickets(e, 2);
+    *tickets = (irx_lock){first, first + 1};
+    irx__election_unlock(e);
     if (!is_wanted) {
         return irx__error_set(error, IRX_ESTOPPED, "the election is stopped: start it first");
     }
@@ -348,7 +348,7 @@ static int request(irx_election *e, const irx_lock_request *asked, bool is_query
         return irx__error_set(error, why.code, "%s", why.text);
     }
     if (wakes) {
-        irx__loop_poke(e->loop, e);
+        irx__election_wake(e);
     }
     return 0;
 }
@@ -404,7 +404,7 @@ int irx_election_keep_locks(irx_election *e, bool keeps)
         return IRX_ENOMEM;
     }
     atomic_store(&locks->outlasts_stop, keeps);
-    irx__loop_poke(e->loop, e);
+    irx__election_wake(e);
     return 0;
 }
 
@@ -454,7 +454,7 @@ int irx_election_unlock(irx_election *e, irx_lock tickets)
     const bool wakes = is_open && !locks->is_gathering;
     pthread_mutex_unlock(&locks->mutex);
     if (wakes) {
-        irx__loop_poke(e->loop, e);
+        irx__election_wake(e);
     }
     return is_open ? 0 : IRX_ESTATE;
 }

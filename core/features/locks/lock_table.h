@@ -163,7 +163,7 @@ irx__lease irx__lock_lease(const irx_election *owner, irx_lock_options options);
 /* Does the key's election have this request's lease? Only then may the request be granted. */
 bool irx__lock_has_lease(const irx__lock *lock);
 /* Gives a lease to a key's election, which is at rest. */
-void irx__lock_apply_lease(irx_election *e, irx__lease lease, size_t opening);
+void irx__lock_apply_lease(const irx__lock_key *key, irx__lease lease, size_t opening);
 
 /* lock_holder.c, on the loop thread. */
 

@@ -27,10 +27,10 @@ static void advance(void *state)
 {
     irx__locks *locks = state;
     irx_election *e = locks->owner;
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const bool is_closing = e->close_asked;
     const bool is_stopping = is_closing || !(e->wanted || atomic_load(&locks->outlasts_stop));
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     pthread_mutex_lock(&locks->mutex);
     locks->is_gathering = false;
     if (is_stopping != locks->was_stopping || is_closing ||

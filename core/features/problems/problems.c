@@ -42,11 +42,11 @@ static bool read_facts(survey *s, irx_election *e)
         .is_between_ticks = atomic_load(&e->successions.is_vacancy_planned),
         .removed = s->removed,
     };
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     if (e->successions.count > 0) {
         s->facts.elected_ms = e->successions.list[e->successions.count - 1].note.since_ms;
     }
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     return irx__snapshot_read(&e->snapshot).role != IRX_ROLE_STOPPED;
 }
 
@@ -68,11 +68,11 @@ static bool is_parent_running(const irx_election *feed)
 /* An owner that crashes leaves its lease behind, and a standby its row. */
 static bool is_retired(irx_election *feed)
 {
-    pthread_mutex_lock(&feed->lock);
+    irx__election_lock(feed);
     const bool is_empty = feed->roster.count == 0;
-    pthread_mutex_unlock(&feed->lock);
+    irx__election_unlock(feed);
     return is_empty && feed->options.hidden && atomic_load(&feed->successions.was_given_up) &&
-           !atomic_load(&feed->is_expected_feed) && is_parent_running(feed);
+           !atomic_load(&irx__monitoring_of(feed)->is_expected_feed) && is_parent_running(feed);
 }
 
 static void add_feed(void *argument, irx_election *e, const char *name)
@@ -83,7 +83,8 @@ static void add_feed(void *argument, irx_election *e, const char *name)
         return;
     }
     /* An observer has found the election by its name alone, which may not be that of a feed. */
-    if (report.document || !e->options.hidden || atomic_load(&e->is_expected_feed)) {
+    if (report.document || !e->options.hidden ||
+        atomic_load(&irx__monitoring_of(e)->is_expected_feed)) {
         s->facts.is_retired = is_retired(e);
         irx__judge_feed(&s->list, &s->facts, name, &report);
     }
@@ -153,7 +154,7 @@ static void add_rows(survey *s, irx_election *e)
 {
     irx__row_notes notes;
     irx__row_notes of_leader;
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     const irx_member *leader = irx__roster_find(e, e->leader.session);
     const irx__row_notes *leaders = leader ? &of_leader : nullptr;
     if (leader) {
@@ -168,7 +169,7 @@ static void add_rows(survey *s, irx_election *e)
     }
     irx__declared_work_notes(e, &notes);
     const irx_id session = e->session;
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     add_notes(s, session, e->settings.label, &notes, leaders);
 }
 
@@ -183,7 +184,7 @@ static void observe_partitions(survey *s, irx_election *e)
     }
     const size_t unowned = irx__set_size(&o.unowned, o.count);
     const size_t unworked = irx__set_size(&o.unworked, o.count);
-    irx__onset_set(&e->onsets.idle_ms, unowned + unworked > 0);
+    irx__election_note_idle(e, unowned + unworked > 0);
     irx__judge_partitions(&s->list, &s->facts, unowned, unworked, atomic_load(&e->onsets.idle_ms));
     irx__ownership_free(&o);
     irx_members_free(members);
@@ -193,10 +194,10 @@ static void add_partitions(survey *s, irx_election *e)
 {
     const irx__grouping *g = irx__grouping_of(e);
     if (g) {
-        pthread_mutex_lock(&e->lock);
+        irx__election_lock(e);
         irx__judge_partitions(&s->list, &s->facts, g->unowned, g->unworked,
                               atomic_load(&e->onsets.idle_ms));
-        pthread_mutex_unlock(&e->lock);
+        irx__election_unlock(e);
     } else if (e->options.hidden) {
         observe_partitions(s, e);
     }

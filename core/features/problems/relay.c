@@ -57,9 +57,9 @@ static void note_all(relay *r, irx__problems list, const char *name)
 
 static void note_keys(relay *r, const irx__grouping *g)
 {
-    pthread_mutex_lock(&r->election->lock);
+    irx__election_lock(r->election);
     const bool are_failing = g->keys.failing > 0;
-    pthread_mutex_unlock(&r->election->lock);
+    irx__election_unlock(r->election);
     irx__onset_set(&r->keys_failing_ms, are_failing);
     const int64_t now_ms = irx__clock_wall_ns() / 1000000;
     if (are_failing && now_ms - atomic_load(&r->keys_failing_ms) >= IRX__KEYS_FAILING_MS) {
@@ -127,7 +127,7 @@ static void notice(void *state, irx__notice what, const void *data)
     const relay *r = state;
     (void)data;
     if (r->survey_at_ns == 0 && (what == IRX__ON_ANSWER || what == IRX__ON_EVENT)) {
-        irx__loop_poke(r->election->loop, r->election);
+        irx__election_wake(r->election);
     }
 }
 

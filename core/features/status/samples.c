@@ -360,7 +360,7 @@ static int by_name(const void *a, const void *b)
 /* Those that take part, or want to. A stopped one has nothing to tell; its handle may live on. */
 static bool note(irx_election *e, facts *f)
 {
-    f->is_monitor = atomic_load(&e->is_monitor);
+    f->is_monitor = atomic_load(&irx__monitoring_of(e)->is_monitor);
     if (f->is_monitor && !strstr(e->settings.name, IRX__FEED_INFIX)) {
         return false; /* the election that it observes has its jobs */
     }
@@ -368,7 +368,7 @@ static bool note(irx_election *e, facts *f)
     irx__metrics_read(e, &f->metrics);
     f->work_failures = atomic_load(&e->counters.work_failures);
     memcpy(f->name, e->settings.name, sizeof f->name);
-    pthread_mutex_lock(&e->lock);
+    irx__election_lock(e);
     f->members = e->roster.count + e->roster.omitted;
     const irx__grouping *g = irx__grouping_of(e);
     f->partitions = g ? (double)g->list.count : NAN;
@@ -378,7 +378,7 @@ static bool note(irx_election *e, facts *f)
     f->keys_running = g && g->keys.are_known ? (double)g->keys.running : NAN;
     f->keys_failing = g && g->keys.are_known ? (double)g->keys.failing : NAN;
     bool wanted = e->wanted;
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     const bool is_told = wanted || f->status.role != IRX_ROLE_STOPPED;
     if (is_told) {
         irx__job_samples_take(irx__monitor_of(e), &f->jobs);
@@ -485,6 +485,6 @@ void irx_samples_free(irx_sample *samples)
 void irx_election_work_failed(irx_election *e)
 {
     if (irx__enter(e) == 0) {
-        atomic_fetch_add_explicit(&e->counters.work_failures, 1, memory_order_relaxed);
+        irx__election_count_work_failure(e);
     }
 }

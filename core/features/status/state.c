@@ -93,12 +93,12 @@ static bool has_problem(const void *problems, const char *job)
 
 static void write_locks(FILE *to, irx_election *e)
 {
-    pthread_mutex_lock(&e->lock);
-    const bool are_observed = e->observed_locks;
+    irx__election_lock(e);
+    const bool are_observed = irx__monitoring_of(e)->observed_locks;
     if (are_observed) {
-        fprintf(to, ",\"locksOfAll\":true,%s", e->observed_locks);
+        fprintf(to, ",\"locksOfAll\":true,%s", irx__monitoring_of(e)->observed_locks);
     }
-    pthread_mutex_unlock(&e->lock);
+    irx__election_unlock(e);
     if (!are_observed) {
         fputs(",\"locks\":", to);
         fprintf(to, ",\"lockCount\":%zu", irx__locks_print(to, e, LOCKS_MAX));
@@ -243,7 +243,7 @@ int irx_election_state_for(irx_election *election, const char *query, bool detai
     }
     if (!failed) {
         /* First, so that a reading that ends in between cannot vouch for a list that lacks it. */
-        s.is_reading = atomic_load(&election->awaits_monitor) ||
+        s.is_reading = atomic_load(&irx__monitoring_of(election)->awaits_monitor) ||
                        irx__jobs_are_awaited(irx__monitor_of(election));
         s.problems =
             irx__problems_and_removed(election, details ? IRX__DETAILS : IRX__PUBLIC, &s.removed);

@@ -7,7 +7,7 @@
 #include "features/problems/problem_rules.h"
 #include "features/problems/problems.h"
 #include "os/clock.h"
-#include "runtime/election.h"
+#include "runtime/view.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -44,7 +44,7 @@ static int name_feeds(const cli_checked *c, cli_names *names)
                 "--name NAME FEED...");
     }
     /* It still counts as no-leader, because the store may have lost or removed the election. */
-    const char *election = c->election->settings.name;
+    const char *election = irx__view_of(c->election)->settings.name;
     if (names->listed && !cli_names_have(names, election) && cli_sight(c->election).term == 0) {
         cli_say("the store has no election named \"%s\"; interrex list shows those that it has",
                 election);
@@ -61,7 +61,7 @@ static int await_feed(const cli_checked *c, cli_observer *feed)
     atomic_store(&irx__monitoring_of(feed->election)->is_expected_feed, is_named);
     if (status == CLI_DONE && is_named && !cli_feed_exists(feed)) {
         cli_say("the store has no feed %s; waiting to see whether an instance starts it",
-                feed->election->settings.name);
+                irx__view_of(feed->election)->settings.name);
     }
     return status;
 }

@@ -4,7 +4,7 @@
 #include "features/feeds/feed_report.h"
 #include "features/jobs/jobs.h"
 #include "features/problems/problems.h"
-#include "runtime/election.h"
+#include "runtime/view.h"
 
 #include <string.h>
 
@@ -42,8 +42,8 @@ static void add_unrecorded(cli_checked *all, size_t count, const cli_expected *i
         has_all_feeds = has_all_feeds && c->has_all_feeds;
         for (const cli_observer *feed = c->feeds; feed; feed = feed->next) {
             if (cli_feed_exists(feed)) {
-                add_known(&names, irx__feed_name_in(feed->election->settings.name,
-                                                    c->election->settings.name));
+                add_known(&names, irx__feed_name_in(irx__view_of(feed->election)->settings.name,
+                                                    irx__view_of(c->election)->settings.name));
             }
         }
         irx__jobs_each(c->election, add_known_job, &names);
@@ -110,7 +110,8 @@ static bool is_store_unreachable(const cli_checked *all, size_t count)
 static void report(cli_checked *all, size_t count, const cli_expected *it, cli_presence presence)
 {
     cli_checked *c = all + (it->where - all);
-    const irx__command_place place = irx__command_place_of(&c->election->settings, c->url.shown);
+    const irx__command_place place =
+        irx__command_place_of(&irx__view_of(c->election)->settings, c->url.shown);
     const char *cause = NULL;
     switch (presence) {
     case CLI_WORK_UNRECORDED: add_unrecorded(all, count, it, &place); break;

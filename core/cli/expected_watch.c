@@ -4,7 +4,7 @@
 #include "features/jobs/jobs.h"
 #include "features/problems/problem_rules.h"
 #include "os/clock.h"
-#include "runtime/election.h"
+#include "runtime/view.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -22,16 +22,17 @@ enum {
  * successor has to renew too, because for a moment the ledger still shows its predecessor's jobs as live. */
 static cli_presence leader_of(irx_election *election, cli_sighting *first, cli_presence vacant)
 {
+    const irx__election_view *v = irx__view_of(election);
     irx__election_lock(election);
-    const irx_id holder = election->roster.holder;
-    const int64_t renewed_ns = election->roster.holder_news_ns;
+    const irx_id holder = v->roster.holder;
+    const int64_t renewed_ns = v->roster.holder_news_ns;
     irx__election_unlock(election);
     irx_status status;
     irx_election_status(election, &status);
-    if (atomic_load(&election->onsets.unanswered_ms) > 0) {
+    if (atomic_load(&v->onsets.unanswered_ms) > 0) {
         return CLI_WORK_UNREAD;
     }
-    if (status.leader.term == 0 || atomic_load(&election->onsets.leaderless_ms) > 0) {
+    if (status.leader.term == 0 || atomic_load(&v->onsets.leaderless_ms) > 0) {
         return vacant;
     }
     if (!irx_id_equal(holder, status.leader.session)) {
@@ -41,13 +42,13 @@ static cli_presence leader_of(irx_election *election, cli_sighting *first, cli_p
     if (is_new) {
         *first = (cli_sighting){status.leader.term, renewed_ns};
     }
-    const bool is_alive = election->options.kernel ? !is_new : renewed_ns != first->renewed_ns;
+    const bool is_alive = v->options.kernel ? !is_new : renewed_ns != first->renewed_ns;
     return is_alive ? CLI_WORK_PRESENT : CLI_WORK_UNCONFIRMED;
 }
 
 static int64_t elected_ms_of(irx_election *election)
 {
-    const irx__successions *successions = &election->successions;
+    const irx__successions *successions = &irx__view_of(election)->successions;
     irx__election_lock(election);
     const int64_t elected_ms =
         successions->count > 0 ? successions->list[successions->count - 1].note.since_ms : 0;
@@ -107,10 +108,12 @@ static void offer_feed(const search *s, cli_observer *feed)
 {
     irx_election *election = feed->election;
     const cli_presence vacant = cli_feed_exists(feed) ? CLI_WORK_UNOWNED : CLI_WORK_UNRECORDED;
-    offer(s, irx__feed_name_in(election->settings.name, s->checked->election->settings.name),
+    offer(s,
+          irx__feed_name_in(irx__view_of(election)->settings.name,
+                            irx__view_of(s->checked->election)->settings.name),
           (cli_expected){.presence = leader_of(election, &feed->first, vacant),
                          .is_feed = true,
-                         .since_ms = atomic_load(&election->onsets.renewed_ms)});
+                         .since_ms = atomic_load(&irx__view_of(election)->onsets.renewed_ms)});
 }
 
 static void look(cli_expected *found, cli_checked *c)
@@ -138,8 +141,8 @@ static void observe_as_feed(cli_checked *c, const char *feed)
     char name[IRX_NAME_MAX + 1];
     irx__settings scratch;
     irx_error error;
-    if (snprintf(name, sizeof name, "%s" IRX__FEED_INFIX "%s", c->election->settings.name, feed) >
-            IRX_NAME_MAX ||
+    if (snprintf(name, sizeof name, "%s" IRX__FEED_INFIX "%s",
+                 irx__view_of(c->election)->settings.name, feed) > IRX_NAME_MAX ||
         irx__option_apply(&scratch, "name", name, &error) != 0) {
         return; /* only a job can have such a name */
     }
@@ -166,7 +169,8 @@ static void look_at_all(cli_expected *expected, cli_checked *all, size_t count)
     const cli_arguments *arguments = all->arguments;
     cli_presence least = CLI_WORK_UNRECORDED;
     for (size_t i = 0; i < count; i++) {
-        if (!all[i].election || atomic_load(&all[i].election->onsets.unanswered_ms) > 0) {
+        if (!all[i].election ||
+            atomic_load(&irx__view_of(all[i].election)->onsets.unanswered_ms) > 0) {
             least = CLI_WORK_UNREAD;
         }
     }

@@ -8,8 +8,8 @@
 #include "features/problems/problems.h"
 #include "features/status/redaction.h"
 #include "runtime/deaths.h"
-#include "runtime/election.h"
 #include "runtime/state.h"
+#include "runtime/view.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -125,7 +125,7 @@ static void tell_coverage(FILE *to, irx_election *election)
             "# TYPE interrex_watched_members gauge\n"
             "interrex_watched_members{",
             to);
-        write_label(to, "name", election->seat.name);
+        write_label(to, "name", irx__view_of(election)->settings.name);
         fprintf(to, "} %zu\n", coverage.members);
     }
 }

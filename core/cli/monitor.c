@@ -8,7 +8,7 @@
 #include "features/jobs/jobs.h"
 #include "os/clock.h"
 #include "os/thread.h"
-#include "runtime/election.h"
+#include "runtime/view.h"
 
 #include <stdlib.h>
 
@@ -43,7 +43,8 @@ static int64_t now_ms(void)
 static void follow_ledger(cli_monitor *m)
 {
     if (!m->observer) {
-        m->observer = cli_observe(m->arguments, cli_url(m->arguments), m->election->settings.name);
+        m->observer = cli_observe(m->arguments, cli_url(m->arguments),
+                                  irx__view_of(m->election)->settings.name);
     }
     if (m->observer) {
         const irx_once_request read = {.size = sizeof read,
@@ -58,8 +59,8 @@ static void follow_ledger(cli_monitor *m)
 static void follow_listed(cli_monitor *m)
 {
     cli_names names = {0};
-    const bool is_reached =
-        cli_names_read(&names, m->arguments, m->election->class, m->election->url);
+    const bool is_reached = cli_names_read(&names, m->arguments, irx__view_of(m->election)->class,
+                                           irx__view_of(m->election)->url);
     m->has_listed = m->has_listed || is_reached;
     if (is_reached && names.listed) {
         cli_observe_feeds(&m->feeds, m->arguments, cli_url(m->arguments), &names);
@@ -92,7 +93,7 @@ static void show_once_read(const cli_monitor *m)
         atomic_store(&irx__monitoring_of(m->election)->monitor, m->observer);
     }
     bool has_all = m->has_listed && (atomic_load(&irx__monitoring_of(m->election)->monitor) ||
-                                     !m->election->class->has_value);
+                                     !irx__view_of(m->election)->class->has_value);
     for (cli_observer *feed = m->feeds; feed; feed = feed->next) {
         feed->has_started = has_told(feed->election, IRX_STARTED) || feed->has_started;
         has_all = has_all && feed->has_started;
@@ -106,7 +107,7 @@ static void follow(cli_monitor *m, bool wants_locks)
         m->list_at_ms = now_ms();
     }
     m->follows_locks = wants_locks;
-    if (now_ms() >= m->list_at_ms && atomic_load(&m->election->connected)) {
+    if (now_ms() >= m->list_at_ms && atomic_load(&irx__view_of(m->election)->connected)) {
         follow_ledger(m);
         follow_listed(m);
         m->list_at_ms = now_ms() + LIST_EVERY_MS;

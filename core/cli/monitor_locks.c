@@ -4,8 +4,8 @@
 
 #include "base/written.h"
 #include "cli/lock_keys.h"
-#include "runtime/election.h"
 #include "runtime/state.h"
+#include "runtime/view.h"
 
 #include <stdlib.h>
 
@@ -29,7 +29,7 @@ static size_t close_free(cli_observer **link)
     size_t count = 0;
     while (*link) {
         cli_discard_events((*link)->election, 0);
-        if (atomic_load(&(*link)->election->onsets.leaderless_ms) > 0) {
+        if (atomic_load(&irx__view_of((*link)->election)->onsets.leaderless_ms) > 0) {
             cli_observers_close_first(link);
         } else {
             link = &(*link)->next;
@@ -58,15 +58,15 @@ static char *print_held(const cli_observer *observers, const char *owner)
             continue;
         }
         const irx__lock_note note = irx__lock_note_read(lock, holder);
-        const bool lives = lock->class->kernel || irx__state_sees_life(lock);
+        const bool lives = irx__view_of(lock)->class->kernel || irx__state_sees_life(lock);
         if (!lives || note.since_ms == 0) {
             uint64_t ticket; /* by itself, an observer may read only once in a lease */
             (void)irx_election_refresh_members(lock, &ticket);
         }
         if (lives) {
             fputs(count++ > 0 ? "," : "", to);
-            irx__lock_print(to, cli_lock_key_of(lock->settings.name, owner, &note), &status.leader,
-                            note.since_ms);
+            irx__lock_print(to, cli_lock_key_of(irx__view_of(lock)->settings.name, owner, &note),
+                            &status.leader, note.since_ms);
         }
     }
     fprintf(to, "],\"lockCount\":%zu", count);
@@ -86,7 +86,7 @@ static void show(cli_monitor_locks *locks, irx_election *election, char *fields)
 void cli_monitor_locks_advance(cli_monitor_locks *locks, const cli_arguments *arguments,
                                irx_election *election)
 {
-    const char *owner = election->settings.name;
+    const char *owner = irx__view_of(election)->settings.name;
     size_t count = close_free(&locks->observers);
     show(locks, election, print_held(locks->observers, owner));
     while (count < OBSERVED_MAX && locks->next < locks->names.count) {

@@ -4,7 +4,7 @@
 #include "features/jobs/jobs.h"
 #include "features/problems/problem_rules.h"
 #include "features/problems/problems.h"
-#include "runtime/election.h"
+#include "runtime/view.h"
 #include "ticks/missing_work.h"
 
 #include <stdio.h>
@@ -40,7 +40,7 @@ static bool recommends(const irx__problems *list, const char *remedy)
 /* Finds out whether check would print this command now. Returns the exit status. */
 static int judge_command(const cli_arguments *arguments, irx_election *election, bool *is_needed)
 {
-    const irx__command_place place = irx__command_place_of(&election->settings, NULL);
+    const irx__command_place place = irx__command_place_of(&irx__view_of(election)->settings, NULL);
     const char *reset = arguments->given[CLI_RESET], *aborted = arguments->given[CLI_ABORT];
     char *remedy = reset     ? IRX__GUARDED_REMEDY(&place, "jobs", "--reset", reset)
                    : aborted ? IRX__GUARDED_REMEDY(&place, "jobs", "--abort", aborted)
@@ -99,7 +99,8 @@ bool cli_is_needed(const cli_arguments *arguments, irx_election *election, int64
     }
     rerun r = {.job = arguments->given[CLI_RUN_NOW], .tick = tick};
     const bool has_ledger =
-        election->class->has_value && (r.job || !strstr(election->settings.name, IRX__FEED_INFIX));
+        irx__view_of(election)->class->has_value &&
+        (r.job || !strstr(irx__view_of(election)->settings.name, IRX__FEED_INFIX));
     *exit_status = r.job ? exclude_other_reruns(election, r.job) : CLI_DONE;
     if (*exit_status == CLI_DONE && has_ledger) {
         *exit_status = cli_read_ledger(election);

@@ -2,7 +2,7 @@
 #include "cli/observers.h"
 
 #include "features/feeds/feed_report.h"
-#include "runtime/election.h"
+#include "runtime/view.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -40,7 +40,7 @@ void cli_observers_close_first(cli_observer **list)
 
 static bool has(const cli_observer *list, const char *name)
 {
-    while (list && strcmp(list->election->settings.name, name) != 0) {
+    while (list && strcmp(irx__view_of(list->election)->settings.name, name) != 0) {
         list = list->next;
     }
     return list;
@@ -70,7 +70,7 @@ bool cli_observe_feeds(cli_observer **list, const cli_arguments *arguments, cons
                        const cli_names *names)
 {
     for (cli_observer **link = list; *link;) {
-        if (cli_names_have(names, (*link)->election->settings.name)) {
+        if (cli_names_have(names, irx__view_of((*link)->election)->settings.name)) {
             link = &(*link)->next;
         } else {
             cli_observers_close_first(link);

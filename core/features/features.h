@@ -2,7 +2,7 @@
 #ifndef IRX_FEATURES_H
 #define IRX_FEATURES_H
 
-#include "runtime/election.h"
+#include "runtime/view.h"
 
 /* In the order of a turn. Locks come before jobs, which wait for them, and the relay before the work, which writes its notes. */
 enum {
@@ -21,7 +21,7 @@ _Static_assert((int)IRX__FEATURE_COUNT <= (int)IRX__FEATURES_MAX, "raise IRX__FE
 /* From any thread. Null until the feature is opened. */
 static inline void *irx__feature_state(const irx_election *election, size_t index)
 {
-    return atomic_load(&election->features.states[index]);
+    return atomic_load(&irx__view_of(election)->features.states[index]);
 }
 
 #endif

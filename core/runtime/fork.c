@@ -7,6 +7,7 @@
 #include "runtime/fork.h"
 
 #include "os/thread.h"
+#include "runtime/election.h"
 
 static bool on_loop_thread(const irx__loop *loop)
 {

@@ -2,7 +2,7 @@
 #ifndef IRX_FORK_H
 #define IRX_FORK_H
 
-#include "runtime/election.h"
+#include "runtime/loop.h"
 
 /* Everything global; one per process. */
 typedef struct irx__runtime {

@@ -2,6 +2,7 @@
  * Decides nothing else. The thread itself never waits for this lock, so that it may be joined
  * under it. */
 #include "base/error.h"
+#include "runtime/election.h"
 #include "runtime/fork.h"
 
 irx__runtime irx__runtime_state = {

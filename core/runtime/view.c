@@ -1,4 +1,4 @@
-/* Carries out the commands of view.h. The caller decides when, so nothing here checks that, or takes a
+/* The queries and commands of view.h. The caller decides when, so nothing here checks that, or takes a
  * lock on the caller's behalf. */
 #include "runtime/view.h"
 
@@ -11,6 +11,23 @@
 #include "runtime/election.h"
 
 #include <string.h>
+
+/* ---- queries --------------------------------------------------------------------------------- */
+
+irx__rows irx__election_rows(const irx_election *e)
+{
+    return (irx__rows){e->seat.members, e->seat.member_count, e->seat.metas};
+}
+
+bool irx__election_has_newer_value(const irx_election *e)
+{
+    return e->seat.value_changed;
+}
+
+size_t irx__election_events_waiting(irx_election *e, irx_event_kind kind)
+{
+    return irx__events_count(&e->events, kind);
+}
 
 /* ---- from any thread ------------------------------------------------------------------------- */
 

@@ -1,20 +1,186 @@
-/* What features and the command may do to an election. Each command changes the fields that belong
- * together, so that no caller needs to know them. */
+/* An election as features and the command know it: a read-only view of its state, and the commands
+ * that change it. Each command changes the fields that belong together, so that no caller needs to
+ * know them. The rest of the struct is private to the runtime. */
 #ifndef IRX_VIEW_H
 #define IRX_VIEW_H
 
+#include "engine/lost_locks.h"
 #include "engine/tries.h"
 #include "interrex.h"
 #include "interrex_engine.h"
 #include "ledger/work_list.h"
+#include "runtime/feature.h"
 #include "runtime/hub.h"
+#include "runtime/obstacles.h"
+#include "runtime/onsets.h"
+#include "runtime/options.h"
+#include "runtime/outbox.h"
+#include "runtime/snapshot.h"
+#include "runtime/succession.h"
+#include "runtime/waits.h"
 
-typedef struct irx__lease {
-    int64_t timeout_ns;
-    bool is_steady;
-} irx__lease;
+/* ---- the view -------------------------------------------------------------------------------- */
+
+/* Written by the loop thread, read by anyone; each by itself. */
+typedef struct irx__counters {
+    _Atomic uint64_t elected;
+    _Atomic uint64_t defeated;
+    _Atomic uint64_t defeated_by[IRX_REASONS_MAX];
+    _Atomic uint64_t renewals;
+    _Atomic uint64_t operations;
+    _Atomic uint64_t failures;
+    _Atomic uint64_t reconnects;
+    _Atomic uint64_t messages_sent;
+    _Atomic uint64_t messages_received;
+    _Atomic uint64_t messages_dropped;
+    _Atomic int64_t last_round_trip_ns;
+    _Atomic uint64_t round_trips_ns;
+    _Atomic uint64_t work_failures;
+} irx__counters;
+
+/* Who takes part, as the application sees it, and when each was seen last. */
+typedef struct irx__roster {
+    struct irx__shared_table *table; /* null: none yet */
+    const irx_member *members;       /* its rows, in the order of joining */
+    int64_t *heard_ns;               /* of each: its last message, 0: none */
+    size_t count;
+    uint64_t version;       /* counts the tables */
+    size_t omitted;         /* rows behind the front, which nobody here has asked for */
+    int64_t awaited_ns;     /* when a caller began to wait for them; 0: none has */
+    int64_t read_ns;        /* the last reading that vouches for the rows */
+    irx_id holder;          /* of the record, whose renewals vouch for it */
+    int64_t holder_news_ns; /* the last of these */
+} irx__roster;
+
+/* Whether each value in the store has followed from the one before. */
+typedef struct irx__lineage {
+    irx_id epoch;
+    irx_id incarnation;
+    uint32_t breaks;  /* how often one may not have */
+    uint32_t repairs; /* how often the store has lost a value that this steady holder sends again */
+} irx__lineage;
+
+typedef struct irx__last_op {
+    uint64_t id;
+    irx_op_kind kind;
+    bool beat_only;
+    int64_t sent_ns;
+    size_t departures; /* announced before it */
+} irx__last_op;
+
+/* The fields that can be read outside the runtime. They are a macro so that the election can have them
+ * as its own members too, where CONST is empty. The loop thread may read without the lock what only it
+ * writes. "In part" means that the field's type says who may read which member. */
+#define IRX__VIEW_FIELDS(CONST)                                                                    \
+    /* any thread, without a lock */                                                               \
+    irx__snapshot snapshot;                                                                        \
+    _Atomic int64_t pulse_ns;                                                                      \
+    _Atomic uint32_t work; /* pieces of leader work that run */                                    \
+    _Atomic bool forked;                                                                           \
+    _Atomic bool connected;                                                                        \
+    _Atomic bool sees_life; /* a holder other than this member has renewed, released or claimed */ \
+    _Atomic bool is_asking; /* the last operation has no result yet */                             \
+    /* A feature uses the election as a list of live members. It writes this member's row, */      \
+    /* broadcasts its signs of life, and decides when it has started. */                           \
+    _Atomic bool tracks_members;                                                                   \
+    irx__counters counters;                                                                        \
+    irx__features features; /* in part */                                                          \
+    irx__onsets onsets;     /* in part */                                                          \
+    irx__waits waits;       /* in part */                                                          \
+                                                                                                   \
+    /* fixed since open, but for a child's lease and role, which change while it is at rest */     \
+    irx__settings settings; /* but for its `meta`, which becomes the loop thread's */              \
+    irx_engine_options options;                                                                    \
+    CONST irx_url *url;  /* a child borrows its owner's */                                         \
+    bool is_steady;      /* see engine/steady.h; set before the engine is prepared */              \
+    bool was_given_meta; /* as an option */                                                        \
+    const irx_medium_class *class;                                                                 \
+                                                                                                   \
+    /* under the runtime's lock (fork.h) */                                                        \
+    irx_election *next_handle;                                                                     \
+                                                                                                   \
+    /* under irx__election_lock */                                                                 \
+    bool wanted;         /* the application's last word: started, or not */                        \
+    bool wanted_told;    /* what the engine was told last */                                       \
+    unsigned pending;    /* changes between the two, taken one by one */                           \
+    irx__standing asked; /* as of the last request */                                              \
+    bool close_asked;                                                                              \
+    bool exits_unstopped; /* the process's exit has stopped it, and not the application */         \
+    irx_id session;                                                                                \
+    irx_leader leader;                                                                             \
+    irx__roster roster;                                                                            \
+    CONST irx_value *value;       /* null: none yet */                                             \
+    irx__outbox outbox;           /* in part */                                                    \
+    irx__successions successions; /* in part */                                                    \
+                                                                                                   \
+    /* the loop thread only */                                                                     \
+    CONST irx_engine *engine;                                                                      \
+    CONST irx__hub *hub;                                                                           \
+    bool active;              /* between START and the STOPPED event */                            \
+    bool started;             /* between the STARTED and the STOPPED event */                      \
+    bool closing;             /* no draining any more */                                           \
+    irx_id epoch;             /* the store's, as last heard */                                     \
+    irx_id holder;            /* the session of the record last received */                        \
+    uint64_t beat;            /* of the record last received */                                    \
+    irx__row_check row_check; /* only of the application's election */                             \
+    irx__lineage lineage;                                                                          \
+    irx__obstacles obstacles; /* only of a child */                                                \
+    /* NOLINTNEXTLINE(bugprone-macro-parentheses): CONST is a qualifier */                         \
+    CONST char *meta; /* the seat's, in the buffer of `settings`; not terminated */                \
+    irx__standing standing;                                                                        \
+    bool stands_down; /* no candidate, while its stop waits for a feature */                       \
+    irx_error story;  /* of the last trouble the medium told */                                    \
+    int64_t story_ns; /* when it did */                                                            \
+    irx__last_op last_op;
+
+typedef struct irx__election_view {
+    IRX__VIEW_FIELDS(const)
+} irx__election_view;
+
+/* The election's own memory, so it is always current and costs nothing. */
+static inline const irx__election_view *irx__view_of(const irx_election *election)
+{
+    return (const irx__election_view *)election;
+}
+
+/* The member table as the backend last brought it, which `roster` may not have taken over yet. */
+typedef struct irx__rows {
+    const irx_member *members;
+    size_t member_count;
+    const char *metas;
+} irx__rows;
+
+/* On the loop thread. Valid until the backend's next result. */
+irx__rows irx__election_rows(const irx_election *election);
+/* On the loop thread: has the backend brought a value that `value` does not have yet? */
+bool irx__election_has_newer_value(const irx_election *election);
+/* From any thread: how many events of this kind wait for the application. */
+size_t irx__election_events_waiting(irx_election *election, irx_event_kind kind);
+
+/* roster.c. Under the lock: the row of this session, or null. */
+const irx_member *irx__roster_find(const irx_election *election, irx_id session);
+
+/* query.c: as the public functions, but no pulse, and never in a forked child. */
+void irx__status_read(irx_election *election, irx_status *status);
+void irx__metrics_read(irx_election *election, irx_metrics *metrics);
 
 /* ---- commands, from any thread --------------------------------------------------------------- */
+
+/* election.c: as irx_election_open, with this table of features. */
+int irx__election_open(irx_election **election, const char *url, const irx_options *options,
+                       const irx__feature *const *features, irx_error *error);
+
+/* leading.c: as irx_election_work_end, but no pulse. */
+void irx__work_end(irx_election *election);
+/* Does the leadership hold, draining included? No pulse; *token (may be null) only if so. */
+bool irx__holds(const irx_election *election, irx_token *token);
+/* Resigns for work that has failed, in favour of the candidate that ranks next. Otherwise the first
+ * two would take turns, and a healthy third would never lead. IRX_ENOTLEADER. */
+int irx__pass_on(irx_election *election);
+
+/* Refuses a handle that was started before a fork; counts as a pulse, unless the application wants
+ * to send those itself. */
+int irx__enter(irx_election *election);
 
 void irx__election_lock(irx_election *election);
 void irx__election_unlock(irx_election *election);
@@ -69,6 +235,29 @@ void irx__election_preempt(irx_election *election, bool preempts);
 void irx__election_stand_down(irx_election *election);
 
 /* ---- commands for a child election, on the loop thread --------------------------------------- */
+
+typedef struct irx__lease {
+    int64_t timeout_ns;
+    bool is_steady;
+} irx__lease;
+
+/* beside.c, on the loop thread: a stopped election that is held where its owner is, and that no
+ * application knows. It ends with its owner at the latest. Null, with *error, where that fails. */
+irx_election *irx__election_beside(irx_election *owner, const char *name, size_t part,
+                                   irx__lease lease, irx_error *error);
+/* The heartbeat of such an election with this lease: its owner's, unless the lease needs a shorter one. */
+int64_t irx__heartbeat_beside(const irx_election *owner, int64_t lease_ns);
+/* From any thread: are both held in the same store and namespace? */
+bool irx__election_is_beside(const irx_election *election, const irx_election *other);
+/* Makes a stopped one a candidate or a hidden observer. */
+void irx__election_recast(irx_election *election, bool is_candidate, bool overtakes);
+/* Neither started nor about to be, as is a null one. Only the loop thread starts and stops it. */
+bool irx__election_is_at_rest(const irx_election *election);
+/* Has a child that is at rest freed after this turn. It calls no hook from here on. */
+void irx__election_retire(irx_election *child);
+
+/* packets.c: has the application carry a packet of this child. */
+void irx__packets_carry_part(const irx_election *child, const irx_event *packet);
 
 /* Has `ready` called when events begin to wait. */
 void irx__child_on_ready(irx_election *child, void (*ready)(void *argument), void *argument);

@@ -194,16 +194,17 @@ int irx_election_answer(irx_election *e, uint64_t ticket, irx_call_outcome outco
 static int check(const irx_election *e, const irx_call *call, const irx__call_frame *request,
                  irx_error *error)
 {
-    if (!e->class->send) {
+    const irx__election_view *v = irx__view_of(e);
+    if (!v->class->send) {
         return irx__error_set(error, IRX_EUNSUPPORTED,
                               "%s: does not support calls, because it carries no messages",
-                              e->class->schemes[0]);
+                              v->class->schemes[0]);
     }
     if (call->timeout_ms < 0 || call->timeout_ms > INT32_MAX || (!call->data && call->length > 0)) {
         return irx__error_set(error, IRX_ECONFIG,
                               "a call needs its data, and a timeout of up to %d ms", INT32_MAX);
     }
-    if (call->key ? !irx__grouping_of(e) && !e->options.hidden : !!irx__grouping_of(e)) {
+    if (call->key ? !irx__grouping_of(e) && !v->options.hidden : !!irx__grouping_of(e)) {
         return irx__error_set(error, IRX_ECONFIG,
                               "a call needs a key in a group, and has none elsewhere");
     }
@@ -222,20 +223,21 @@ static int add(irx__calls *calls, const irx_call *asked, const irx__call_frame *
                uint64_t *ticket, irx_error *error)
 {
     irx_election *e = calls->election;
+    const irx__election_view *v = irx__view_of(e);
     const int64_t timeout_ms = asked->timeout_ms ? asked->timeout_ms : IRX_CALL_DEFAULT_MS;
     irx_token token;
     const bool is_nested = irx__holds(e, &token) && token.term == asked->within_term;
     irx__election_lock(e);
-    const bool is_draining = is_nested || (!e->wanted && irx__owners_has_partition(e));
-    const uint64_t life = is_draining ? e->outbox.life : e->wanted ? e->outbox.lives : 0;
+    const bool is_draining = is_nested || (!v->wanted && irx__owners_has_partition(e));
+    const uint64_t life = is_draining ? v->outbox.life : v->wanted ? v->outbox.lives : 0;
     /* A group can have stopped before its binding reports the revocations. */
-    const bool is_stopped = life <= e->outbox.ended_life;
+    const bool is_stopped = life <= v->outbox.ended_life;
     irx__election_unlock(e);
     if (is_stopped) {
         return irx__error_set(error, IRX_ESTOPPED,
                               "cannot make a call: this member is stopped, or not started yet");
     }
-    if (calls->caller.count + irx__events_count(&e->events, IRX_ANSWERED) >= IRX_CALLS_MAX) {
+    if (calls->caller.count + irx__election_events_waiting(e, IRX_ANSWERED) >= IRX_CALLS_MAX) {
         return irx__error_set(error, IRX_EFULL,
                               "cannot make a call: this member is at its limit of %d open calls",
                               IRX_CALLS_MAX);

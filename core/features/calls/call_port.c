@@ -31,11 +31,11 @@ static void send_local(irx__calls *calls, const irx__call_frame *frame, size_t l
 
 static bool is_repeat(irx_election *e, const irx__request *frame)
 {
-    if (!e->outbox.is_blocked || frame->cookie != 0) {
+    if (!irx__view_of(e)->outbox.is_blocked || frame->cookie != 0) {
         return false;
     }
     irx__election_lock(e);
-    const bool is_queued = irx__frame_queue_has(&e->outbox.asked, frame);
+    const bool is_queued = irx__frame_queue_has(&irx__view_of(e)->outbox.asked, frame);
     irx__election_unlock(e);
     return is_queued;
 }
@@ -45,19 +45,20 @@ static void send_frame(void *owner, irx__call_address to, const irx__call_frame 
     static const irx__frame_hooks hooks = {irx__calls_sent, irx__frame_queue_batch};
     irx__calls *calls = owner;
     irx_election *e = calls->election;
+    const irx__election_view *v = irx__view_of(e);
     const size_t length = irx__frame_size(frame);
-    if (irx_id_equal(to.session, e->session)) {
+    if (irx_id_equal(to.session, v->session)) {
         send_local(calls, frame, length);
         return;
     }
-    const bool has_room = e->active && calls->unsent_bytes + length <= UNSENT_BYTES_MAX;
+    const bool has_room = v->active && calls->unsent_bytes + length <= UNSENT_BYTES_MAX;
     irx__request *request = has_room ? malloc(sizeof *request + length) : NULL;
     if (!request) {
         return;
     }
     *request = (irx__request){.kind = IRX__REQUEST_SEND,
                               .is_frame = true,
-                              .life = e->outbox.life,
+                              .life = v->outbox.life,
                               .hooks = &hooks,
                               .cookie = frame->kind == IRX__FRAME_REQUEST ? frame->id : 0,
                               .to = to.session,
@@ -71,7 +72,7 @@ static void send_frame(void *owner, irx__call_address to, const irx__call_frame 
     /* A member may close right after it has broadcast a frame or cancelled a call. The close waits for
      * that frame, unless its store may be lost without an outcome. */
     const bool may_be_last = irx_id_none(to.session) || frame->kind == IRX__FRAME_CANCEL;
-    request->is_awaited = request->cookie != 0 || (may_be_last && !e->class->catch_up);
+    request->is_awaited = request->cookie != 0 || (may_be_last && !v->class->catch_up);
     calls->unsent_bytes += length;
     irx__outbox_add_frame(e, request, frame->kind == IRX__FRAME_CLOSE);
 }
@@ -86,8 +87,9 @@ static irx__call_target target_of(const irx_election *e, irx_id session, uint64_
 static irx__call_target locate(void *owner, irx__call_frame *request)
 {
     irx_election *e = ((irx__calls *)owner)->election;
-    return request->has_key ? target_of(e, irx__owners_locate(e, request), 0)
-                            : target_of(e, e->leader.session, e->leader.term);
+    return request->has_key
+               ? target_of(e, irx__owners_locate(e, request), 0)
+               : target_of(e, irx__view_of(e)->leader.session, irx__view_of(e)->leader.term);
 }
 
 /* A member of a group answers for as long as it is listed, whatever becomes of the partition. */
@@ -95,14 +97,15 @@ static bool is_current(void *owner, irx__call_target *target)
 {
     const irx_election *e = ((irx__calls *)owner)->election;
     const irx_id session = target->address.session;
+    const irx__rows rows = irx__election_rows(e);
     const bool is_same = target->term == 0
-                             ? irx__member_find(e->seat.members, e->seat.member_count, session) != 0
-                             : irx_id_equal(e->leader.session, session);
+                             ? irx__member_find(rows.members, rows.member_count, session) != 0
+                             : irx_id_equal(irx__view_of(e)->leader.session, session);
     const irx_id process = irx__process_of(e, session);
     if (!irx_id_none(process)) {
         target->address.process = process;
     }
-    return is_same && (target->term == 0 || target->term == e->leader.term);
+    return is_same && (target->term == 0 || target->term == irx__view_of(e)->leader.term);
 }
 
 /* The call's cookie is an event without data, so that it can be settled without memory. */
@@ -151,7 +154,7 @@ static irx__event_slot *event_of(const irx__call_frame *request)
 static irx__reply admit_as_leader(irx_election *e, const irx__call_frame *request, bool is_nested,
                                   irx_token *token)
 {
-    const irx__view view = irx__snapshot_read(&e->snapshot);
+    const irx__view view = irx__snapshot_read(&irx__view_of(e)->snapshot);
     if (!irx__holds(e, token) || token->term != request->term) {
         return IRX__REPLY_REFUSED;
     }
@@ -175,7 +178,8 @@ static irx__reply start(void *owner, const irx__incoming *call, const irx__call_
     const irx__calls *calls = owner;
     irx_election *e = calls->election;
     const bool is_group = irx__grouping_of(e);
-    const bool is_nested = request->is_nested && irx_id_equal(call->from.session, e->session);
+    const bool is_nested =
+        request->is_nested && irx_id_equal(call->from.session, irx__view_of(e)->session);
     irx_token token = {0};
     const irx__reply reply = is_group ? admit_as_owner(e, request, is_nested)
                                       : admit_as_leader(e, request, is_nested, &token);
@@ -186,7 +190,7 @@ static irx__reply start(void *owner, const irx__incoming *call, const irx__call_
         return IRX__REPLY_NO_HANDLER;
     }
     /* The events of calls that were withdrawn stay queued until the application reads them. */
-    const bool has_room = irx__events_count(&e->events, IRX_CALL) < IRX_CALLS_MAX;
+    const bool has_room = irx__election_events_waiting(e, IRX_CALL) < IRX_CALLS_MAX;
     irx__event_slot *slot = has_room ? event_of(request) : NULL;
     if (!slot) {
         return IRX__REPLY_BUSY;

@@ -27,44 +27,47 @@ static bool init(void *state, irx_election *e)
 /* A leader reads the member table rarely, so only a reading from after the stop counts. */
 static bool may_have_successor(const irx_election *e, int64_t stopped_ns)
 {
-    for (size_t i = 0; i < e->seat.member_count; i++) {
-        const irx_member *row = &e->seat.members[i];
-        if (row->candidate && !irx_id_equal(row->session, e->session)) {
+    const irx__election_view *v = irx__view_of(e);
+    const irx__rows rows = irx__election_rows(e);
+    for (size_t i = 0; i < rows.member_count; i++) {
+        const irx_member *row = &rows.members[i];
+        if (row->candidate && !irx_id_equal(row->session, v->session)) {
             return true;
         }
     }
-    return e->roster.omitted > 0 || e->roster.read_ns < stopped_ns;
+    return v->roster.omitted > 0 || v->roster.read_ns < stopped_ns;
 }
 
 static irx__call_facts facts_of(const irx__calls *calls)
 {
     const irx_election *e = calls->election;
-    const irx__hub_channel *command = &e->hub->channels[IRX_CHANNEL_COMMAND];
-    const irx__hub_channel *presence = &e->hub->channels[IRX_CHANNEL_PRESENCE];
+    const irx__election_view *v = irx__view_of(e);
+    const irx__hub_channel *command = &v->hub->channels[IRX_CHANNEL_COMMAND];
+    const irx__hub_channel *presence = &v->hub->channels[IRX_CHANNEL_PRESENCE];
     const bool is_up = command->state == IRX__HUB_UP &&
-                       (presence->state == IRX__HUB_UP || !e->class->has_presence);
+                       (presence->state == IRX__HUB_UP || !v->class->has_presence);
     irx_token token;
     return (irx__call_facts){
         .now_ns = irx__clock_boot_ns(),
-        .heartbeat_ns = e->options.heartbeat_ns,
-        .timeout_ns = e->options.timeout_ns,
-        .session = e->session,
-        .epoch = irx_presence_digest(e->epoch),
-        .connection = is_up && e->started ? command->generation + presence->generation : 0,
-        .life = e->outbox.life,
-        .renewed_ns = e->roster.holder_news_ns,
+        .heartbeat_ns = v->options.heartbeat_ns,
+        .timeout_ns = v->options.timeout_ns,
+        .session = v->session,
+        .epoch = irx_presence_digest(v->epoch),
+        .connection = is_up && v->started ? command->generation + presence->generation : 0,
+        .life = v->outbox.life,
+        .renewed_ns = v->roster.holder_news_ns,
         .term = irx__holds(e, &token) ? token.term : 0,
         .frame_max = irx_election_message_max(e),
         /* A store that writes messages keeps them for a slow receiver. */
-        .window = e->class->writes_messages
+        .window = v->class->writes_messages
                       ? 0
-                      : irx__window_size(e->seat.member_count + e->roster.omitted),
-        .is_steady = irx__session_is_steady(e->session),
-        .is_active = e->active,
-        .is_draining = irx__snapshot_read(&e->snapshot).role == IRX_ROLE_DRAINING,
+                      : irx__window_size(irx__election_rows(e).member_count + v->roster.omitted),
+        .is_steady = irx__session_is_steady(v->session),
+        .is_active = v->active,
+        .is_draining = irx__snapshot_read(&v->snapshot).role == IRX_ROLE_DRAINING,
         .is_last = calls->stop_until_ns != 0 &&
-                   !may_have_successor(e, calls->stop_until_ns - e->options.drain_limit_ns),
-        .is_pooled = irx__hub_is_pooled(e->hub),
+                   !may_have_successor(e, calls->stop_until_ns - v->options.drain_limit_ns),
+        .is_pooled = irx__hub_is_pooled(v->hub),
     };
 }
 
@@ -153,7 +156,7 @@ void irx__calls_sent(irx_election *e, const irx__request *frame, int code)
 {
     irx__calls *calls = irx__feature_state(e, IRX__FEATURE_CALLS);
     calls->unsent_bytes -= frame->length;
-    if (frame->cookie != 0 && code != 0 && !e->features.is_closed) {
+    if (frame->cookie != 0 && code != 0 && !irx__view_of(e)->features.is_closed) {
         const irx__call_facts facts = lock(calls);
         irx__caller_unsent(&calls->caller, &facts, frame->cookie, code);
         pthread_mutex_unlock(&calls->mutex);
@@ -218,7 +221,8 @@ static bool awaits_probes(irx__calls *calls, const irx__call_facts *facts)
         return true;
     }
     /* A connection can also break during the drain or the release. */
-    return facts->connection == 0 || irx_id_equal(calls->election->holder, facts->session);
+    return facts->connection == 0 ||
+           irx_id_equal(irx__view_of(calls->election)->holder, facts->session);
 }
 
 /* The member stands down meanwhile, since its calls may be waiting for a successor. */
@@ -227,14 +231,14 @@ static bool delays_stop(irx__calls *calls)
     irx_election *e = calls->election;
     irx__call_facts facts = lock(calls);
     if (calls->stop_until_ns == 0) {
-        calls->stop_until_ns = facts.now_ns + e->options.drain_limit_ns;
+        calls->stop_until_ns = facts.now_ns + irx__view_of(e)->options.drain_limit_ns;
         calls->stops_as_callee =
             calls->callee.caller_count > 0 && (facts.term != 0 || irx__grouping_of(e));
         facts = facts_of(calls);
     }
     step(calls, &facts);
     const bool awaits_store =
-        facts.connection == 0 && facts.is_steady && e->started && !facts.is_pooled;
+        facts.connection == 0 && facts.is_steady && irx__view_of(e)->started && !facts.is_pooled;
     const bool waits = (facts.connection != 0 || awaits_store) &&
                        facts.now_ns < calls->stop_until_ns &&
                        (irx__caller_is_waiting(&calls->caller, &facts) ||

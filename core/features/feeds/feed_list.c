@@ -18,10 +18,11 @@ typedef struct feed {
 static const char *name_of(const irx_election *e, const irx_election *parent)
 {
     if (e == parent) {
-        const char *infix = strstr(e->settings.name, IRX__FEED_INFIX);
+        const char *infix = strstr(irx__view_of(e)->settings.name, IRX__FEED_INFIX);
         return infix ? infix + strlen(IRX__FEED_INFIX) : NULL;
     }
-    const char *name = irx__feed_name_in(e->settings.name, parent->settings.name);
+    const char *name =
+        irx__feed_name_in(irx__view_of(e)->settings.name, irx__view_of(parent)->settings.name);
     return name && irx__election_is_beside(e, parent) ? name : NULL;
 }
 
@@ -29,7 +30,7 @@ void irx__feeds_each(const irx_election *parent,
                      void (*visit)(void *argument, irx_election *election, const char *name),
                      void *argument)
 {
-    for (irx_election *e = irx__runtime_state.handles; e; e = e->next_handle) {
+    for (irx_election *e = irx__runtime_state.handles; e; e = irx__view_of(e)->next_handle) {
         const char *name = name_of(e, parent);
         if (name) {
             visit(argument, e, name);
@@ -61,12 +62,12 @@ static feed *note_all(const irx_election *parent, size_t *count)
     irx__runtime *runtime = &irx__runtime_state;
     pthread_mutex_lock(&runtime->lock);
     size_t room = 0;
-    for (const irx_election *e = runtime->handles; e; e = e->next_handle) {
+    for (const irx_election *e = runtime->handles; e; e = irx__view_of(e)->next_handle) {
         room += name_of(e, parent) ? 1 : 0;
     }
     feed *all = room > 0 ? calloc(room, sizeof *all) : NULL;
     *count = 0;
-    for (irx_election *e = runtime->handles; all && e; e = e->next_handle) {
+    for (irx_election *e = runtime->handles; all && e; e = irx__view_of(e)->next_handle) {
         const char *name = name_of(e, parent);
         if (name && !has(all, *count, name) && note(e, name, &all[*count])) {
             ++*count;

@@ -92,13 +92,14 @@ static bool count_in(yyjson_val *object, const char *key, int64_t *count)
 
 bool irx__feed_report_read(irx_election *e, irx__feed_report *report)
 {
+    const irx__election_view *v = irx__view_of(e);
     *report = (irx__feed_report){0};
-    if (!strstr(e->settings.name, IRX__FEED_INFIX)) {
+    if (!strstr(v->settings.name, IRX__FEED_INFIX)) {
         return false;
     }
     irx__election_lock(e);
-    const bool has_value = e->value && e->value->version.term > 0;
-    yyjson_doc *document = has_value ? yyjson_read(e->value->data, e->value->length, 0) : NULL;
+    const bool has_value = v->value && v->value->version.term > 0;
+    yyjson_doc *document = has_value ? yyjson_read(v->value->data, v->value->length, 0) : NULL;
     irx__election_unlock(e);
     yyjson_val *root = yyjson_doc_get_root(document);
     if (!is_between(yyjson_obj_get(root, "feed"), 1, 1)) {

@@ -51,7 +51,8 @@ typedef struct irx__grouping {
 /* From any thread. Null unless the election is a group. */
 static inline irx__grouping *irx__grouping_of(const irx_election *e)
 {
-    return atomic_load(&e->tracks_members) ? irx__feature_state(e, IRX__FEATURE_GROUP) : NULL;
+    return atomic_load(&irx__view_of(e)->tracks_members) ? irx__feature_state(e, IRX__FEATURE_GROUP)
+                                                         : NULL;
 }
 
 /* owners.c, on the loop thread and under the lock: true if the suspects have changed. */

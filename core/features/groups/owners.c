@@ -27,20 +27,22 @@ const irx__feature irx__routes_feature = {.size = sizeof(route_cache), .destroy 
 static bool read_card(const irx_election *e, const irx_member *row, irx__card *card)
 {
     return row && row->meta_length > 0 &&
-           irx__card_read(e->roster.table->metas + row->meta_at, row->meta_length, card);
+           irx__card_read(irx__view_of(e)->roster.table->metas + row->meta_at, row->meta_length,
+                          card);
 }
 
 /* Rows with another list may be left over. As at a join, the group's leader has the valid one. */
 static irx__routes *new_routes(const irx_election *e)
 {
+    const irx__election_view *v = irx__view_of(e);
     const irx__grouping *own = irx__grouping_of(e);
     if (own) {
         return irx__routes_new(own->list.count, own->list.digest);
     }
     irx__card card;
-    bool is_card = read_card(e, irx__roster_find(e, e->leader.session), &card);
-    for (size_t i = 0; !is_card && i < e->roster.count; i++) {
-        is_card = read_card(e, &e->roster.members[i], &card);
+    bool is_card = read_card(e, irx__roster_find(e, v->leader.session), &card);
+    for (size_t i = 0; !is_card && i < v->roster.count; i++) {
+        is_card = read_card(e, &v->roster.members[i], &card);
     }
     return is_card ? irx__routes_new(card.count, card.digest) : NULL;
 }
@@ -73,17 +75,18 @@ static void drop_claims_of_suspect(const irx__grouping *g, irx_id session, irx__
 /* Under the lock. */
 static irx__route route_of(irx_election *e, const void *key, size_t length)
 {
+    const irx__election_view *v = irx__view_of(e);
     route_cache *cache = irx__feature_open(e, IRX__FEATURE_ROUTES);
     const irx__grouping *g = irx__grouping_of(e);
     const uint64_t suspects_version = g ? g->suspects_version : 0;
     if (cache && (!cache->routes || cache->suspects_version != suspects_version ||
-                  cache->version != e->roster.version)) {
+                  cache->version != v->roster.version)) {
         free(cache->routes);
-        *cache = (route_cache){new_routes(e), e->roster.version, suspects_version};
-        for (size_t i = 0; cache->routes && i < e->roster.count; i++) {
-            const irx_member *row = &e->roster.members[i];
+        *cache = (route_cache){new_routes(e), v->roster.version, suspects_version};
+        for (size_t i = 0; cache->routes && i < v->roster.count; i++) {
+            const irx_member *row = &v->roster.members[i];
             irx__card card;
-            if (!irx_id_equal(row->session, e->session) && read_card(e, row, &card)) {
+            if (!irx_id_equal(row->session, v->session) && read_card(e, row, &card)) {
                 drop_claims_of_suspect(g, row->session, &card);
                 irx__routes_add(cache->routes, row->session, &card);
             }
@@ -109,7 +112,8 @@ static bool leads(const irx_election *e, const irx__grouping *g, size_t partitio
                   bool even_draining)
 {
     return partition < g->list.count && irx__set_has(&g->leads, partition) &&
-           (even_draining || (e->wanted && irx__set_has(&g->following.runs, partition)));
+           (even_draining ||
+            (irx__view_of(e)->wanted && irx__set_has(&g->following.runs, partition)));
 }
 
 static bool leads_key(irx_election *e, const void *key, size_t length, bool even_draining)
@@ -126,7 +130,7 @@ irx_id irx__owners_locate(irx_election *e, irx__call_frame *request)
     const irx__grouping *g = current_grouping(e);
     request->is_nested = g && within == irx_partition_of(key, length, g->list.count);
     request->is_from_drain = g && leads(e, g, within, true) && !leads(e, g, within, false);
-    irx_id target = e->session;
+    irx_id target = irx__view_of(e)->session;
     if (!leads_key(e, key, length,
                    irx__drain_is_reached(request->is_nested, request->is_from_drain))) {
         const irx__route route = route_of(e, key, length);
@@ -159,8 +163,8 @@ int irx_election_owner(irx_election *e, const void *key, size_t length, irx_memb
         return failed;
     }
     irx__election_lock(e);
-    const irx_id session = leads_key(e, key, length, true) ? e->session
-                           : e->wanted                     ? route_of(e, key, length).owner
+    const irx_id session = leads_key(e, key, length, true) ? irx__view_of(e)->session
+                           : irx__view_of(e)->wanted       ? route_of(e, key, length).owner
                                                            : (irx_id){0, 0};
     irx__election_unlock(e);
     return irx_election_member(e, session, owner);

@@ -31,7 +31,7 @@ static void look(void *runner, irx__set *leads)
 static bool is_eligible(irx_election *e)
 {
     irx__election_lock(e);
-    const bool is_asked = e->asked.is_eligible;
+    const bool is_asked = irx__view_of(e)->asked.is_eligible;
     irx__election_unlock(e);
     return is_asked;
 }
@@ -163,7 +163,7 @@ void irx_partitions_close(irx_partitions *group)
     if (!group) {
         return;
     }
-    const bool is_forked = atomic_load(&group->elections[group->count]->forked);
+    const bool is_forked = atomic_load(&irx__view_of(group->elections[group->count])->forked);
     irx_election_close(group->elections[group->count]);
     irx__elections_close(group->elections, group->count);
     if (!is_forked) {
@@ -199,7 +199,8 @@ bool irx_partitions_owns(const irx_partitions *group, size_t partition)
 static bool is_at_rest(const irx_partitions *group)
 {
     for (size_t p = 0; p < group->count && !group->is_wanted; p++) {
-        if (irx__snapshot_read(&group->elections[p]->snapshot).role != IRX_ROLE_STOPPED) {
+        if (irx__snapshot_read(&irx__view_of(group->elections[p])->snapshot).role !=
+            IRX_ROLE_STOPPED) {
             return false;
         }
     }
@@ -211,7 +212,7 @@ static bool has_ended_unasked(const irx_partitions *group, size_t partition)
 {
     irx_election *e = group->elections[partition];
     irx__election_lock(e);
-    const bool has_ended = !e->wanted && irx__set_has(&group->started, partition);
+    const bool has_ended = !irx__view_of(e)->wanted && irx__set_has(&group->started, partition);
     irx__election_unlock(e);
     return has_ended;
 }

@@ -18,7 +18,7 @@
 void irx__job_order_announce(irx_election *e, const irx_once *once)
 {
     irx__written written = {0};
-    FILE *to = e->was_given_meta ? NULL : irx__written_begin(&written);
+    FILE *to = irx__view_of(e)->was_given_meta ? NULL : irx__written_begin(&written);
     if (!to) {
         return;
     }
@@ -34,11 +34,12 @@ void irx__job_order_announce(irx_election *e, const irx_once *once)
 
 static int64_t tick_of(const irx_election *e, size_t index, const char *job)
 {
-    const irx_member *row = &e->roster.members[index];
+    const irx_member *row = &irx__view_of(e)->roster.members[index];
     if (!row->candidate || row->meta_length == 0) {
         return IRX__NO_TICK;
     }
-    yyjson_doc *document = yyjson_read(e->roster.table->metas + row->meta_at, row->meta_length, 0);
+    yyjson_doc *document =
+        yyjson_read(irx__view_of(e)->roster.table->metas + row->meta_at, row->meta_length, 0);
     yyjson_val *root = yyjson_doc_get_root(document);
     yyjson_val *number = yyjson_obj_get(root, "tick");
     const bool is_tick = yyjson_equals_str(yyjson_obj_get(root, "job"), job) &&
@@ -52,7 +53,8 @@ int64_t irx__job_order_next(const irx_election *e, const char *job, int64_t afte
 {
     int64_t next = IRX__NO_TICK;
     /* A transfer would block this thread until the rest of a partial table has come. */
-    for (size_t i = 0; e->roster.omitted == 0 && i < e->roster.count; i++) {
+    for (size_t i = 0; irx__view_of(e)->roster.omitted == 0 && i < irx__view_of(e)->roster.count;
+         i++) {
         const int64_t tick = tick_of(e, i, job);
         if (tick != IRX__NO_TICK && tick > after && (next == IRX__NO_TICK || tick < next)) {
             next = tick;
@@ -63,13 +65,14 @@ int64_t irx__job_order_next(const irx_election *e, const char *job, int64_t afte
 
 void irx__job_order_hand_over(irx_election *e, const char *job, int64_t tick, size_t turn)
 {
+    const irx__election_view *v = irx__view_of(e);
     size_t count = 0;
-    for (size_t i = 0; i < e->roster.count; i++) {
+    for (size_t i = 0; i < v->roster.count; i++) {
         count += tick_of(e, i, job) == tick;
     }
-    for (size_t i = 0, seen = 0; count > 0 && i < e->roster.count; i++) {
+    for (size_t i = 0, seen = 0; count > 0 && i < v->roster.count; i++) {
         if (tick_of(e, i, job) == tick && seen++ == turn % count &&
-            irx_election_transfer(e, e->roster.members[i].session) == 0) {
+            irx_election_transfer(e, v->roster.members[i].session) == 0) {
             irx__election_record(e, irx__clock_wall_ns(),
                                  "another member waits with an earlier tick: handing over");
         }

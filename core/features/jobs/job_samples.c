@@ -62,8 +62,8 @@ void irx__job_samples_take(irx_election *election, irx__job_samples *samples)
         return;
     }
     irx__written jobs = {0}, names = {0};
-    taking to = {election->settings.label, irx__written_begin(&jobs), irx__written_begin(&names),
-                 0};
+    taking to = {irx__view_of(election)->settings.label, irx__written_begin(&jobs),
+                 irx__written_begin(&names), 0};
     if (to.jobs && to.names) {
         samples->missed = irx__jobs_each(election, take, &to);
     }

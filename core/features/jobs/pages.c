@@ -6,6 +6,7 @@
 #include "features/features.h"
 #include "os/clock.h"
 #include "runtime/drive.h"
+#include "runtime/saved.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,7 +20,7 @@
 /* A lock of the kernel can't be taken from a live holder, and voters keep to their own waits. */
 static bool can_overtake(const irx_election *page)
 {
-    return !page->class->kernel && !page->class->has_voters;
+    return !irx__view_of(page)->class->kernel && !irx__view_of(page)->class->has_voters;
 }
 
 /* A name that leaves no room for the suffix is cut, and told from its likes by a hash. */
@@ -51,9 +52,10 @@ static void wake_owner(void *argument)
 
 static bool open_page(irx_election *owner, irx__pages *pages)
 {
+    const irx__election_view *v = irx__view_of(owner);
     char name[IRX_NAME_MAX + 1];
-    name_page(owner->settings.name, pages->count, name);
-    const irx__lease lease = {owner->options.timeout_ns, owner->is_steady};
+    name_page(v->settings.name, pages->count, name);
+    const irx__lease lease = {v->options.timeout_ns, v->is_steady};
     irx_election *page =
         irx__election_beside(owner, name, pages->count + 1, lease, &pages->trouble);
     if (!page) {
@@ -80,7 +82,7 @@ static size_t print_meta(irx_id session, char meta[35])
 /* No answer would end them: an idle page asks nothing, and a watched one does not claim. */
 static void forget_obstacles(irx_election *page, irx__page_role role)
 {
-    if (role == IRX__PAGE_IDLE || page->obstacles.is_of_write) {
+    if (role == IRX__PAGE_IDLE || irx__view_of(page)->obstacles.is_of_write) {
         irx__child_forget_obstacles(page);
     }
 }
@@ -91,10 +93,12 @@ static void steer(const irx_election *owner, irx__pages *pages, size_t index, ir
     const bool reports = role == IRX__PAGE_WATCH && index == 0 && pages->report;
     char session[35];
     const char *meta = reports ? pages->report : session;
-    const size_t length = reports ? strlen(meta) : print_meta(owner->session, session);
+    const size_t length =
+        reports ? strlen(meta) : print_meta(irx__view_of(owner)->session, session);
     const bool has_row = role == IRX__PAGE_OWN || reports;
-    const bool is_stale = has_row ? page->options.hidden || memcmp(page->meta, meta, length) != 0
-                                  : !page->options.hidden;
+    const irx__election_view *v = irx__view_of(page);
+    const bool is_stale =
+        has_row ? v->options.hidden || memcmp(v->meta, meta, length) != 0 : !v->options.hidden;
     if (!irx__election_is_at_rest(page)) {
         if (pages->roles[index] != role || is_stale) {
             irx_election_stop(page);
@@ -142,7 +146,7 @@ bool irx__pages_act_as(const irx__pages *pages, irx__page_role role)
 bool irx__pages_are_read(const irx__pages *pages)
 {
     for (size_t i = 0; i < pages->count; i++) {
-        if (!pages->elections[i]->started) {
+        if (!irx__view_of(pages->elections[i])->started) {
             return false;
         }
     }
@@ -153,8 +157,9 @@ void irx__pages_ask(const irx__pages *pages)
 {
     for (size_t i = 0; i < pages->count; i++) {
         irx_election *page = pages->elections[i];
-        if (pages->roles[i] == IRX__PAGE_OWN && page->started && !can_overtake(page)) {
-            irx_election_ask_to_yield(page, page->session, NULL);
+        if (pages->roles[i] == IRX__PAGE_OWN && irx__view_of(page)->started &&
+            !can_overtake(page)) {
+            irx_election_ask_to_yield(page, irx__view_of(page)->session, NULL);
         }
     }
 }
@@ -167,20 +172,21 @@ irx__page_view irx__pages_look(const irx__pages *pages, size_t index)
         return (irx__page_view){0};
     }
     irx_election *page = pages->elections[index];
-    irx__page_view view = {.is_read = page->started,
-                           .is_unreleased = page->successions.is_unreleased,
-                           .is_later = page->obstacles.is_later_format,
-                           .breaks = page->lineage.breaks,
-                           .repairs = page->lineage.repairs};
+    const irx__election_view *v = irx__view_of(page);
+    irx__page_view view = {.is_read = v->started,
+                           .is_unreleased = v->successions.is_unreleased,
+                           .is_later = v->obstacles.is_later_format,
+                           .breaks = v->lineage.breaks,
+                           .repairs = v->lineage.repairs};
     irx_token token;
     /* A value that could not be copied yet would be overwritten unseen. */
-    if (irx_election_leads(page, 0, &token) && !page->seat.value_changed) {
+    if (irx_election_leads(page, 0, &token) && !irx__election_has_newer_value(page)) {
         view.term = token.term;
     }
-    if (page->value) {
-        view.version = page->value->version;
-        view.text = page->value->data;
-        view.length = page->value->length;
+    if (v->value) {
+        view.version = v->value->version;
+        view.text = v->value->data;
+        view.length = v->value->length;
     }
     return view;
 }
@@ -188,8 +194,8 @@ irx__page_view irx__pages_look(const irx__pages *pages, size_t index)
 const irx_error *irx__pages_refusal(const irx__pages *pages)
 {
     for (size_t i = 0; i < pages->count; i++) {
-        if (pages->elections[i]->obstacles.refusal.code) {
-            return &pages->elections[i]->obstacles.refusal;
+        if (irx__view_of(pages->elections[i])->obstacles.refusal.code) {
+            return &irx__view_of(pages->elections[i])->obstacles.refusal;
         }
     }
     return NULL;
@@ -252,13 +258,13 @@ static void take(irx_election *owner, irx__pages *pages, irx__ticks *ticks, size
 
 static void note_writer(const irx_election *owner, irx__pages *pages)
 {
-    const irx_seat *seat = &pages->elections[0]->seat;
+    const irx__rows rows = irx__election_rows(pages->elections[0]);
     char meta[35];
-    const size_t length = print_meta(owner->leader.session, meta);
-    for (size_t i = 0; i < seat->member_count; i++) {
-        const irx_member *row = &seat->members[i];
-        if (row->meta_length == length && memcmp(seat->metas + row->meta_at, meta, length) == 0) {
-            pages->writer = owner->leader.session;
+    const size_t length = print_meta(irx__view_of(owner)->leader.session, meta);
+    for (size_t i = 0; i < rows.member_count; i++) {
+        const irx_member *row = &rows.members[i];
+        if (row->meta_length == length && memcmp(rows.metas + row->meta_at, meta, length) == 0) {
+            pages->writer = irx__view_of(owner)->leader.session;
         }
     }
 }

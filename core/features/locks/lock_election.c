@@ -33,7 +33,7 @@ static bool is_note_due(const irx__lock_key *key)
 {
     const irx__lock *first = key->requests.first;
     return first && first->term > 0 && first->note_at_ns != 0 && key->contender.competes &&
-           (!key->election->started || irx__clock_boot_ns() >= first->note_at_ns);
+           (!irx__view_of(key->election)->started || irx__clock_boot_ns() >= first->note_at_ns);
 }
 
 void irx__lock_key_write_note(irx__lock_key *key)
@@ -49,6 +49,7 @@ static void notice(void *state, irx__notice what, const void *data)
 {
     irx__lock_key *key = *(irx__lock_key **)state;
     irx_election *e = key->election;
+    const irx__election_view *v = irx__view_of(e);
     (void)data;
     if (what != IRX__ON_ANSWER) {
         return;
@@ -57,13 +58,13 @@ static void notice(void *state, irx__notice what, const void *data)
     int64_t since_ms = 0;
     bool is_job = false;
     if (!holds) {
-        const irx__lock_note note = irx__lock_note_read(e, e->leader.session);
+        const irx__lock_note note = irx__lock_note_read(e, v->leader.session);
         since_ms = note.since_ms;
         is_job = note.is_for_job;
     }
     pthread_mutex_lock(&key->locks->mutex);
-    irx__contender_see(&key->contender, e->session, e->holder, e->beat);
-    key->awaited = holds ? (irx_leader){0} : e->leader;
+    irx__contender_see(&key->contender, v->session, v->holder, v->beat);
+    key->awaited = holds ? (irx_leader){0} : v->leader;
     key->awaited_since_ms = since_ms;
     key->awaits_job = is_job;
     const bool needs_note = is_note_due(key);
@@ -113,13 +114,13 @@ static bool prepare(irx__lock_key *key, irx__lease lease)
     irx__election_allow_sweeps(owner, irx__lock_lease(owner, (irx_lock_options){0}).timeout_ns);
     /* Elections that start in the same turn belong to the crowd before they are active. */
     irx__lock_apply_lease(key, lease, key->locks->opening_count);
-    if (e->asked.meta_length > 0) { /* the note of an earlier hold */
+    if (irx__view_of(e)->asked.meta_length > 0) { /* the note of an earlier hold */
         irx_election_set_meta(e, "", 0, NULL);
     }
     irx__child_forget_holder(e);
     irx__contender_begin(&key->contender, irx__clock_boot_ns());
     key->locks->opening_count += key->opens_until_ns == 0;
-    key->opens_until_ns = irx__clock_boot_ns() + owner->options.timeout_ns;
+    key->opens_until_ns = irx__clock_boot_ns() + irx__view_of(owner)->options.timeout_ns;
     return true;
 }
 
@@ -183,7 +184,7 @@ void irx__lock_key_withdraw(irx__lock_key *key)
     if (key->contender.competes) {
         key->contender.competes = false;
         key->awaited = (irx_leader){0};
-        irx__engine_save_sight(key->election->engine, irx__lock_sight(key));
+        irx__engine_save_sight(irx__view_of(key->election)->engine, irx__lock_sight(key));
         irx_election_stop(key->election);
     }
 }

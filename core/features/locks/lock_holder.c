@@ -21,16 +21,16 @@ irx_leader irx__lock_holder(const irx__lock_key *key)
     }
     if (first && first->term > 0 && first->term == key->direct.grant.term && !first->is_lost) {
         irx_leader own = {.session = key->direct.grant.session, .term = first->term};
-        memcpy(own.label, key->locks->owner->seat.label, sizeof own.label);
+        memcpy(own.label, irx__view_of(key->locks->owner)->settings.label, sizeof own.label);
         return own;
     }
-    return key->election ? key->election->leader : (irx_leader){0};
+    return key->election ? irx__view_of(key->election)->leader : (irx_leader){0};
 }
 
 static void begin_reading(irx__lock_key *key)
 {
     irx_election *owner = key->locks->owner;
-    const irx__lease lease = {owner->options.timeout_ns, false};
+    const irx__lease lease = {irx__view_of(owner)->options.timeout_ns, false};
     irx_election *e = irx__lock_key_open(key, lease);
     if (e) {
         key->locks->reading_count++;
@@ -54,14 +54,15 @@ static void take_events(irx__lock_key *key)
 
 static bool holder_lives(const irx_election *e)
 {
-    return irx__engine_sees_recent_beat(e->engine) || irx__state_holder_lives(e);
+    return irx__engine_sees_recent_beat(irx__view_of(e)->engine) || irx__state_holder_lives(e);
 }
 
 static bool seems_free(const irx__lock_key *key, int64_t now_ns)
 {
     const irx_election *e = key->election;
-    const bool is_silent = now_ns >= key->first_read_ns + e->options.timeout_ns;
-    return e->options.kernel || irx_id_none(e->holder) || (is_silent && atomic_load(&e->connected));
+    const irx__election_view *v = irx__view_of(e);
+    const bool is_silent = now_ns >= key->first_read_ns + v->options.timeout_ns;
+    return v->options.kernel || irx_id_none(v->holder) || (is_silent && atomic_load(&v->connected));
 }
 
 /* Fills in the query's event. False while it has to wait. */
@@ -70,8 +71,8 @@ static bool find_answer(const irx__lock *query, bool is_closing, int64_t now_ns)
     const irx__lock_key *key = query->key;
     const irx_election *e = key->election;
     irx_event *answer = &query->taken->event;
-    if (e && e->started && (holder_lives(e) || seems_free(key, now_ns))) {
-        answer->leader = holder_lives(e) ? e->leader : (irx_leader){0};
+    if (e && irx__view_of(e)->started && (holder_lives(e) || seems_free(key, now_ns))) {
+        answer->leader = holder_lives(e) ? irx__view_of(e)->leader : (irx_leader){0};
         answer->version.index =
             (uint64_t)irx__lock_note_read(key->election, answer->leader.session).since_ms;
     } else if (key->refusal.code) {
@@ -90,8 +91,8 @@ static bool find_answer(const irx__lock *query, bool is_closing, int64_t now_ns)
 static bool take_sight(const irx__lock *query, bool is_closing, int64_t now_ns)
 {
     const irx__lock_key *key = query->key;
-    if (key->election && key->election->started) {
-        irx__engine_save_sight(key->election->engine, irx__lock_sight(key));
+    if (key->election && irx__view_of(key->election)->started) {
+        irx__engine_save_sight(irx__view_of(key->election)->engine, irx__lock_sight(key));
         return true;
     }
     return key->refusal.code || is_closing || key->locks->was_stopping ||
@@ -104,11 +105,13 @@ static void advance(irx__lock *query, bool is_closing)
     irx__locks *locks = key->locks;
     const int64_t now_ns = irx__clock_boot_ns();
     if (query->deadline_ns == IRX_NEVER) {
-        query->deadline_ns = now_ns + irx__lock_patience(locks->owner->options.timeout_ns);
+        query->deadline_ns =
+            now_ns + irx__lock_patience(irx__view_of(locks->owner)->options.timeout_ns);
     }
-    if (key->election && key->election->started && key->first_read_ns == 0) {
+    if (key->election && irx__view_of(key->election)->started && key->first_read_ns == 0) {
         key->first_read_ns = now_ns;
-        query->deadline_ns = now_ns + ANSWER_TIMEOUTS * locks->owner->options.timeout_ns;
+        query->deadline_ns =
+            now_ns + ANSWER_TIMEOUTS * irx__view_of(locks->owner)->options.timeout_ns;
     }
     if (query->taken ? find_answer(query, is_closing, now_ns)
                      : take_sight(query, is_closing, now_ns)) {
@@ -127,9 +130,10 @@ static void advance(irx__lock *query, bool is_closing)
         begin_reading(key);
     }
     int64_t wake_ns = key->election ? query->deadline_ns : now_ns + TURN_NS;
-    if (key->election && key->election->started) {
+    if (key->election && irx__view_of(key->election)->started) {
         if (now_ns >= key->read_at_ns) {
-            key->read_at_ns = now_ns + key->election->options.heartbeat_ns / READS_PER_HEARTBEAT;
+            key->read_at_ns =
+                now_ns + irx__view_of(key->election)->options.heartbeat_ns / READS_PER_HEARTBEAT;
             irx__state_look_again(key->election);
         }
         wake_ns = key->read_at_ns;

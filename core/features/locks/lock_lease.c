@@ -10,16 +10,17 @@
 /* A timeout that the application has set is its locks' lease too. */
 irx__lease irx__lock_lease(const irx_election *owner, irx_lock_options options)
 {
-    const bool is_steady = owner->class->has_steady && !options.fast_takeover;
-    irx__lease lease = {owner->options.timeout_ns, is_steady};
-    if (options.lease_ms > 0 && !owner->class->kernel) {
+    const irx__election_view *v = irx__view_of(owner);
+    const bool is_steady = v->class->has_steady && !options.fast_takeover;
+    irx__lease lease = {v->options.timeout_ns, is_steady};
+    if (options.lease_ms > 0 && !v->class->kernel) {
         lease.timeout_ns = options.lease_ms * MILLISECOND_NS;
-    } else if (is_steady && owner->settings.timeout_ms == 0) {
+    } else if (is_steady && v->settings.timeout_ms == 0) {
         lease.timeout_ns = IRX__STEADY_LEASE_MS * MILLISECOND_NS;
     } else if (options.fast_takeover) { /* as if the election had that option */
-        irx__settings settings = owner->settings;
+        irx__settings settings = v->settings;
         settings.takeover = IRX_TAKEOVER_FAST;
-        const irx__pace pace = irx__pace_of(&settings, owner->class);
+        const irx__pace pace = irx__pace_of(&settings, v->class);
         const int64_t least_ms = 3 * pace.heartbeat_ms;
         lease.timeout_ns =
             (pace.timeout_ms > least_ms ? pace.timeout_ms : least_ms) * MILLISECOND_NS;
@@ -29,8 +30,9 @@ irx__lease irx__lock_lease(const irx_election *owner, irx_lock_options options)
 
 int irx__lock_check_options(const irx_election *owner, irx_lock_options options, irx_error *error)
 {
+    const irx__election_view *v = irx__view_of(owner);
     const int64_t least_ms = 3 * irx__heartbeat_beside(owner, 0) / MILLISECOND_NS;
-    const int64_t timeout_ms = owner->options.timeout_ns / MILLISECOND_NS;
+    const int64_t timeout_ms = v->options.timeout_ns / MILLISECOND_NS;
     if (options.lease_ms != 0 &&
         (options.lease_ms < least_ms || options.lease_ms > IRX_TIMEOUT_MOST_MS)) {
         return irx__error_set(error, IRX_ECONFIG,
@@ -39,20 +41,20 @@ int irx__lock_check_options(const irx_election *owner, irx_lock_options options,
                               "cover the work",
                               options.lease_ms, least_ms, IRX_TIMEOUT_MOST_MS);
     }
-    if (!options.fast_takeover || owner->class->kernel) {
+    if (!options.fast_takeover || v->class->kernel) {
         return 0;
     }
-    if (owner->options.takeover != IRX_TAKEOVER_FAST) {
+    if (v->options.takeover != IRX_TAKEOVER_FAST) {
         return irx__error_set(error, IRX_ECONFIG,
                               "the lock's takeover is fast, but its election's is safe, by its "
                               "options or its backend: set a short lease instead");
     }
     /* The others would take over while a holder that is cut off still trusts its lease. */
-    if (owner->class->leases_presence && options.lease_ms > timeout_ms) {
+    if (v->class->leases_presence && options.lease_ms > timeout_ms) {
         return irx__error_set(error, IRX_ECONFIG,
                               "the lock's lease is %" PRId64 " ms: with takeover fast on %s: it "
                               "must not exceed the election's timeout of %" PRId64 " ms",
-                              options.lease_ms, owner->class->schemes[0], timeout_ms);
+                              options.lease_ms, v->class->schemes[0], timeout_ms);
     }
     return 0;
 }
@@ -60,7 +62,8 @@ int irx__lock_check_options(const irx_election *owner, irx_lock_options options,
 bool irx__lock_has_lease(const irx__lock *lock)
 {
     const irx_election *e = lock->key->election;
-    return e->options.timeout_ns == lock->lease.timeout_ns && e->is_steady == lock->lease.is_steady;
+    return irx__view_of(e)->options.timeout_ns == lock->lease.timeout_ns &&
+           irx__view_of(e)->is_steady == lock->lease.is_steady;
 }
 
 enum { CROWD_MIN = 64, RENEWALS_PER_LEASE = 15 };
@@ -73,8 +76,9 @@ static int64_t heartbeat_of(const irx_election *owner, irx__lease lease, size_t 
     const int64_t enough_ns = lease.timeout_ns / RENEWALS_PER_LEASE;
     const int64_t most_ns = IRX__STEADY_LEASE_MS * MILLISECOND_NS / RENEWALS_PER_LEASE;
     const int64_t beats = (enough_ns < most_ns ? enough_ns : most_ns) / own_ns;
-    const bool has_slack = lease.timeout_ns > owner->options.timeout_ns && beats > 1;
-    return has_slack && owner->hub->active + opening >= CROWD_MIN ? beats * own_ns : own_ns;
+    const bool has_slack = lease.timeout_ns > irx__view_of(owner)->options.timeout_ns && beats > 1;
+    return has_slack && irx__view_of(owner)->hub->active + opening >= CROWD_MIN ? beats * own_ns
+                                                                                : own_ns;
 }
 
 void irx__lock_apply_lease(const irx__lock_key *key, irx__lease lease, size_t opening)

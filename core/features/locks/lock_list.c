@@ -16,7 +16,7 @@ static irx_leader holder_of(const irx__lock_key *key, int64_t *since_ms)
         return key->awaited;
     }
     irx_leader own = {.session = first->session, .term = first->term};
-    memcpy(own.label, key->locks->owner->seat.label, sizeof own.label);
+    memcpy(own.label, irx__view_of(key->locks->owner)->settings.label, sizeof own.label);
     *since_ms = first->since_ms;
     return own;
 }

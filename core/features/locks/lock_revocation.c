@@ -19,7 +19,7 @@ bool irx__lock_holder_is_reachable(irx_election *lock, irx_id holder)
     const irx_member *row = irx__roster_find(lock, holder);
     const bool lacks_presence = row && irx_id_none(row->process);
     irx__election_unlock(lock);
-    return lock->class->send && !lacks_presence;
+    return irx__view_of(lock)->class->send && !lacks_presence;
 }
 
 /* A job's run does not watch its lock, so it has to be aborted through the job ledger. */

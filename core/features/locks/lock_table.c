@@ -47,7 +47,7 @@ static irx__lock_key **key_link(irx__locks *locks, const char *name)
 static irx__lock_key *get_key(irx__locks *locks, const char *text, bool is_query)
 {
     char name[IRX_NAME_MAX + 1];
-    irx__lock_name(locks->owner->settings.name, text, name);
+    irx__lock_name(irx__view_of(locks->owner)->settings.name, text, name);
     irx__lock_key *unlisted = NULL;
     irx__lock_key **link = is_query ? &unlisted : key_link(locks, name);
     irx__lock_key *key = *link ? NULL : calloc(1, sizeof *key + strlen(text) + 1);
@@ -94,7 +94,7 @@ static bool counts(irx__locks *locks, const char *text, uint64_t ticket, uint64_
         return ticket > 0;
     }
     char name[IRX_NAME_MAX + 1];
-    irx__lock_name(locks->owner->settings.name, text, name);
+    irx__lock_name(irx__view_of(locks->owner)->settings.name, text, name);
     const irx__lock_key *key = *key_link(locks, name);
     return !key || !key->requests.first || !key->requests.first->is_job ||
            key->requests.first->next;
@@ -185,7 +185,7 @@ static bool is_in_lease(const irx__lock *lock)
 irx__lock_state irx__locks_take_for_job(irx_election *e, const char *job, void *cookie,
                                         void **handle, irx_error *why)
 {
-    if (irx__locks_check_backend(e->class, why) != 0) {
+    if (irx__locks_check_backend(irx__view_of(e)->class, why) != 0) {
         return IRX__LOCK_REFUSED;
     }
     irx__locks *locks = irx__feature_open(e, IRX__FEATURE_LOCKS);
@@ -212,7 +212,8 @@ irx__lock_state irx__locks_take_for_job(irx_election *e, const char *job, void *
 
 void irx__locks_read_for_job(irx_election *e, const char *job)
 {
-    irx__locks *locks = e->class->forgets ? irx__feature_open(e, IRX__FEATURE_LOCKS) : NULL;
+    irx__locks *locks =
+        irx__view_of(e)->class->forgets ? irx__feature_open(e, IRX__FEATURE_LOCKS) : NULL;
     if (locks) {
         irx_error ignored; /* without this reading, the wait counts from the request */
         pthread_mutex_lock(&locks->mutex);
@@ -257,7 +258,7 @@ void irx__locks_abandon_run(irx_election *e, const char *job, uint64_t run)
         return;
     }
     char name[IRX_NAME_MAX + 1];
-    irx__lock_name(e->settings.name, job, name);
+    irx__lock_name(irx__view_of(e)->settings.name, job, name);
     pthread_mutex_lock(&locks->mutex);
     const irx__lock_key *key = *key_link(locks, name);
     for (irx__lock *lock = key ? key->requests.first : NULL; lock; lock = lock->next) {
@@ -302,7 +303,7 @@ static int check(irx_election *e, const char *key, const void *output, irx_error
         return irx__error_set(error, IRX_ECONFIG, "the output pointer for the lock is null");
     }
     failed = irx__tick_check_text("lock's key", key, error);
-    return failed ? failed : irx__locks_check_backend(e->class, error);
+    return failed ? failed : irx__locks_check_backend(irx__view_of(e)->class, error);
 }
 
 static int request(irx_election *e, const irx_lock_request *asked, bool is_query, irx_lock *tickets,
@@ -311,7 +312,7 @@ static int request(irx_election *e, const irx_lock_request *asked, bool is_query
     const irx_lock_options options = asked->options;
     irx__locks *locks = irx__feature_open(e, IRX__FEATURE_LOCKS);
     irx__election_lock(e);
-    const bool is_wanted = e->wanted || (locks && atomic_load(&locks->outlasts_stop));
+    const bool is_wanted = irx__view_of(e)->wanted || (locks && atomic_load(&locks->outlasts_stop));
     const uint64_t first = irx__election_take_tickets(e, 2);
     *tickets = (irx_lock){first, first + 1};
     irx__election_unlock(e);
@@ -425,10 +426,11 @@ int64_t irx_election_lock_remaining_ms(irx_election *e, irx_lock tickets)
     if (is_held && lock->until_ns > 0) {
         remaining_ns = lock->until_ns - irx__clock_boot_ns();
     } else if (is_held) {
-        const irx__view view = irx__snapshot_read(&lock->key->election->snapshot);
+        const irx__view view = irx__snapshot_read(&irx__view_of(lock->key->election)->snapshot);
         if (view.token.term == lock->term && view.valid_until_ns > 0) {
-            remaining_ns =
-                e->options.kernel ? INT64_MAX : view.valid_until_ns - irx__clock_boot_ns();
+            remaining_ns = irx__view_of(e)->options.kernel
+                               ? INT64_MAX
+                               : view.valid_until_ns - irx__clock_boot_ns();
         }
     }
     pthread_mutex_unlock(&locks->mutex);

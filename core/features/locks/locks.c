@@ -18,7 +18,7 @@ static bool init(void *state, irx_election *e)
 {
     irx__locks *locks = state;
     locks->owner = e;
-    snprintf(locks->prefix, sizeof locks->prefix, "%s.lock.", e->settings.name);
+    snprintf(locks->prefix, sizeof locks->prefix, "%s.lock.", irx__view_of(e)->settings.name);
     locks->wake_ns = IRX_NEVER;
     return pthread_mutex_init(&locks->mutex, NULL) == 0;
 }
@@ -28,8 +28,9 @@ static void advance(void *state)
     irx__locks *locks = state;
     irx_election *e = locks->owner;
     irx__election_lock(e);
-    const bool is_closing = e->close_asked;
-    const bool is_stopping = is_closing || !(e->wanted || atomic_load(&locks->outlasts_stop));
+    const bool is_closing = irx__view_of(e)->close_asked;
+    const bool is_stopping =
+        is_closing || !(irx__view_of(e)->wanted || atomic_load(&locks->outlasts_stop));
     irx__election_unlock(e);
     pthread_mutex_lock(&locks->mutex);
     locks->is_gathering = false;

@@ -31,30 +31,31 @@ irx__command_place irx__command_place_of(const irx__settings *settings, const ch
 /* False if the election is stopped. */
 static bool read_facts(survey *s, irx_election *e)
 {
-    const char *url = s->disclosure == IRX__WITH_URL ? e->url->shown : NULL;
+    const irx__election_view *v = irx__view_of(e);
+    const char *url = s->disclosure == IRX__WITH_URL ? v->url->shown : NULL;
     s->facts = (irx__problem_facts){
-        .place = irx__command_place_of(&e->settings, url),
+        .place = irx__command_place_of(&v->settings, url),
         .hides_errors = s->disclosure == IRX__PUBLIC,
         .now_ms = irx__clock_wall_ns() / 1000000,
-        .unanswered_ms = atomic_load(&e->onsets.unanswered_ms),
-        .leaderless_ms = atomic_load(&e->onsets.leaderless_ms),
-        .renewed_ms = atomic_load(&e->onsets.renewed_ms),
-        .is_between_ticks = atomic_load(&e->successions.is_vacancy_planned),
+        .unanswered_ms = atomic_load(&v->onsets.unanswered_ms),
+        .leaderless_ms = atomic_load(&v->onsets.leaderless_ms),
+        .renewed_ms = atomic_load(&v->onsets.renewed_ms),
+        .is_between_ticks = atomic_load(&v->successions.is_vacancy_planned),
         .removed = s->removed,
     };
     irx__election_lock(e);
-    if (e->successions.count > 0) {
-        s->facts.elected_ms = e->successions.list[e->successions.count - 1].note.since_ms;
+    if (v->successions.count > 0) {
+        s->facts.elected_ms = v->successions.list[v->successions.count - 1].note.since_ms;
     }
     irx__election_unlock(e);
-    return irx__snapshot_read(&e->snapshot).role != IRX_ROLE_STOPPED;
+    return irx__snapshot_read(&v->snapshot).role != IRX_ROLE_STOPPED;
 }
 
 static bool is_parent_running(const irx_election *feed)
 {
-    for (irx_election *e = irx__runtime_state.handles; e; e = e->next_handle) {
+    for (irx_election *e = irx__runtime_state.handles; e; e = irx__view_of(e)->next_handle) {
         survey parent = {0};
-        if (irx__feed_name_in(feed->settings.name, e->settings.name) &&
+        if (irx__feed_name_in(irx__view_of(feed)->settings.name, irx__view_of(e)->settings.name) &&
             irx__election_is_beside(feed, e) && read_facts(&parent, e)) {
             irx__judge_election(&parent.list, &parent.facts);
             const bool is_running = parent.list.count == 0;
@@ -68,10 +69,11 @@ static bool is_parent_running(const irx_election *feed)
 /* An owner that crashes leaves its lease behind, and a standby its row. */
 static bool is_retired(irx_election *feed)
 {
+    const irx__election_view *v = irx__view_of(feed);
     irx__election_lock(feed);
-    const bool is_empty = feed->roster.count == 0;
+    const bool is_empty = v->roster.count == 0;
     irx__election_unlock(feed);
-    return is_empty && feed->options.hidden && atomic_load(&feed->successions.was_given_up) &&
+    return is_empty && v->options.hidden && atomic_load(&v->successions.was_given_up) &&
            !atomic_load(&irx__monitoring_of(feed)->is_expected_feed) && is_parent_running(feed);
 }
 
@@ -83,7 +85,7 @@ static void add_feed(void *argument, irx_election *e, const char *name)
         return;
     }
     /* An observer has found the election by its name alone, which may not be that of a feed. */
-    if (report.document || !e->options.hidden ||
+    if (report.document || !irx__view_of(e)->options.hidden ||
         atomic_load(&irx__monitoring_of(e)->is_expected_feed)) {
         s->facts.is_retired = is_retired(e);
         irx__judge_feed(&s->list, &s->facts, name, &report);
@@ -93,7 +95,7 @@ static void add_feed(void *argument, irx_election *e, const char *name)
 
 static void drop_relayed(void *list, irx_election *e, const char *name)
 {
-    if (irx__snapshot_read(&e->snapshot).role != IRX_ROLE_STOPPED) {
+    if (irx__snapshot_read(&irx__view_of(e)->snapshot).role != IRX_ROLE_STOPPED) {
         irx__drop_relayed_feed(list, name);
     }
 }
@@ -142,35 +144,36 @@ static void add_notes(survey *s, irx_id session, const char *label, const irx__r
 /* Under the lock. This member's own row may have had no room for its notes. */
 static void read_notes(irx_election *e, const irx_member *row, irx__row_notes *notes)
 {
-    if (irx_id_equal(row->session, e->session)) {
+    if (irx_id_equal(row->session, irx__view_of(e)->session)) {
         irx__declared_work_notes(e, notes);
     } else {
-        const irx__work_list list = irx__work_list_of(row, e->roster.table->metas);
+        const irx__work_list list = irx__work_list_of(row, irx__view_of(e)->roster.table->metas);
         irx__row_notes_read(notes, &list);
     }
 }
 
 static void add_rows(survey *s, irx_election *e)
 {
+    const irx__election_view *v = irx__view_of(e);
     irx__row_notes notes;
     irx__row_notes of_leader;
     irx__election_lock(e);
-    const irx_member *leader = irx__roster_find(e, e->leader.session);
+    const irx_member *leader = irx__roster_find(e, v->leader.session);
     const irx__row_notes *leaders = leader ? &of_leader : nullptr;
     if (leader) {
         read_notes(e, leader, &of_leader);
     }
-    for (size_t i = 0; i < e->roster.count; i++) {
-        const irx_member *row = &e->roster.members[i];
-        if (!irx_id_equal(row->session, e->session)) {
+    for (size_t i = 0; i < v->roster.count; i++) {
+        const irx_member *row = &v->roster.members[i];
+        if (!irx_id_equal(row->session, v->session)) {
             read_notes(e, row, &notes);
             add_notes(s, row->session, row->label, &notes, leaders);
         }
     }
     irx__declared_work_notes(e, &notes);
-    const irx_id session = e->session;
+    const irx_id session = v->session;
     irx__election_unlock(e);
-    add_notes(s, session, e->settings.label, &notes, leaders);
+    add_notes(s, session, v->settings.label, &notes, leaders);
 }
 
 /* An observer does not follow the group, so it times what it finds from one call to the next. */
@@ -185,7 +188,8 @@ static void observe_partitions(survey *s, irx_election *e)
     const size_t unowned = irx__set_size(&o.unowned, o.count);
     const size_t unworked = irx__set_size(&o.unworked, o.count);
     irx__election_note_idle(e, unowned + unworked > 0);
-    irx__judge_partitions(&s->list, &s->facts, unowned, unworked, atomic_load(&e->onsets.idle_ms));
+    irx__judge_partitions(&s->list, &s->facts, unowned, unworked,
+                          atomic_load(&irx__view_of(e)->onsets.idle_ms));
     irx__ownership_free(&o);
     irx_members_free(members);
 }
@@ -196,9 +200,9 @@ static void add_partitions(survey *s, irx_election *e)
     if (g) {
         irx__election_lock(e);
         irx__judge_partitions(&s->list, &s->facts, g->unowned, g->unworked,
-                              atomic_load(&e->onsets.idle_ms));
+                              atomic_load(&irx__view_of(e)->onsets.idle_ms));
         irx__election_unlock(e);
-    } else if (e->options.hidden) {
+    } else if (irx__view_of(e)->options.hidden) {
         observe_partitions(s, e);
     }
 }
@@ -242,7 +246,7 @@ irx__problems irx__problems_and_removed(irx_election *e, irx__disclosure disclos
 irx__problems irx__problems_of_handle(irx_election *e)
 {
     survey s = {0};
-    const char *infix = strstr(e->settings.name, IRX__FEED_INFIX);
+    const char *infix = strstr(irx__view_of(e)->settings.name, IRX__FEED_INFIX);
     if (infix) {
         add_feed(&s, e, infix + strlen(IRX__FEED_INFIX));
     } else {
@@ -271,7 +275,7 @@ int irx_election_problems(irx_election *e, bool shows_url, char **json)
     if (!e) {
         return IRX_ESTATE;
     }
-    const int failed = atomic_load(&e->forked) ? irx__enter(e) : 0;
+    const int failed = atomic_load(&irx__view_of(e)->forked) ? irx__enter(e) : 0;
     if (failed) {
         return failed;
     }

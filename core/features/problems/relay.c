@@ -25,14 +25,15 @@ typedef struct relay {
 
 void irx__relay_add(irx_election *feed)
 {
-    if (feed->settings.hidden || !strstr(feed->settings.name, IRX__FEED_INFIX)) {
+    if (irx__view_of(feed)->settings.hidden ||
+        !strstr(irx__view_of(feed)->settings.name, IRX__FEED_INFIX)) {
         return;
     }
     pthread_mutex_lock(&irx__runtime_state.lock);
-    for (irx_election *e = irx__runtime_state.handles; e; e = e->next_handle) {
+    for (irx_election *e = irx__runtime_state.handles; e; e = irx__view_of(e)->next_handle) {
         /* A handle in this list may be closing, so it is not woken: its next answer does that. */
-        if (irx__feed_name_in(feed->settings.name, e->settings.name) && !e->settings.hidden &&
-            irx__election_is_beside(feed, e)) {
+        if (irx__feed_name_in(irx__view_of(feed)->settings.name, irx__view_of(e)->settings.name) &&
+            !irx__view_of(e)->settings.hidden && irx__election_is_beside(feed, e)) {
             (void)irx__feature_open(e, IRX__FEATURE_RELAY);
         }
     }
@@ -70,7 +71,7 @@ static void note_keys(relay *r, const irx__grouping *g)
 /* Under the runtime's lock. Returns the time until the next one. */
 static int64_t survey(relay *r)
 {
-    const char *parent = r->election->settings.name;
+    const char *parent = irx__view_of(r->election)->settings.name;
     const size_t length = strlen(parent);
     const irx__grouping *g = irx__grouping_of(r->election);
     int64_t pause_ns = SURVEY_NS;
@@ -79,8 +80,8 @@ static int64_t survey(relay *r)
     if (g) {
         note_keys(r, g);
     }
-    for (irx_election *e = irx__runtime_state.handles; e; e = e->next_handle) {
-        const char *name = e->settings.name;
+    for (irx_election *e = irx__runtime_state.handles; e; e = irx__view_of(e)->next_handle) {
+        const char *name = irx__view_of(e)->settings.name;
         pause_ns += PER_HANDLE_NS;
         if (strncmp(name, parent, length) != 0 || !irx__election_is_beside(e, r->election)) {
             continue;
@@ -100,7 +101,7 @@ static void advance(void *state)
     relay *r = state;
     irx_election *e = r->election;
     const int64_t now_ns = irx__clock_boot_ns();
-    if (!e->started) {
+    if (!irx__view_of(e)->started) {
         r->notes.count = 0;
         r->survey_at_ns = 0;
         irx__onset_set(&r->keys_failing_ms, false);

@@ -360,16 +360,17 @@ static int by_name(const void *a, const void *b)
 /* Those that take part, or want to. A stopped one has nothing to tell; its handle may live on. */
 static bool note(irx_election *e, facts *f)
 {
+    const irx__election_view *v = irx__view_of(e);
     f->is_monitor = atomic_load(&irx__monitoring_of(e)->is_monitor);
-    if (f->is_monitor && !strstr(e->settings.name, IRX__FEED_INFIX)) {
+    if (f->is_monitor && !strstr(v->settings.name, IRX__FEED_INFIX)) {
         return false; /* the election that it observes has its jobs */
     }
     irx__status_read(e, &f->status);
     irx__metrics_read(e, &f->metrics);
-    f->work_failures = atomic_load(&e->counters.work_failures);
-    memcpy(f->name, e->settings.name, sizeof f->name);
+    f->work_failures = atomic_load(&v->counters.work_failures);
+    memcpy(f->name, v->settings.name, sizeof f->name);
     irx__election_lock(e);
-    f->members = e->roster.count + e->roster.omitted;
+    f->members = v->roster.count + v->roster.omitted;
     const irx__grouping *g = irx__grouping_of(e);
     f->partitions = g ? (double)g->list.count : NAN;
     f->owned = g ? (double)irx__set_size(&g->leads, g->list.count) : NAN;
@@ -377,7 +378,7 @@ static bool note(irx_election *e, facts *f)
     f->unworked = g ? (double)g->unworked : NAN;
     f->keys_running = g && g->keys.are_known ? (double)g->keys.running : NAN;
     f->keys_failing = g && g->keys.are_known ? (double)g->keys.failing : NAN;
-    bool wanted = e->wanted;
+    bool wanted = v->wanted;
     irx__election_unlock(e);
     const bool is_told = wanted || f->status.role != IRX_ROLE_STOPPED;
     if (is_told) {
@@ -394,12 +395,12 @@ static facts *note_all(size_t *count)
     irx__runtime *runtime = &irx__runtime_state;
     pthread_mutex_lock(&runtime->lock);
     size_t room = 1;
-    for (const irx_election *e = runtime->handles; e; e = e->next_handle) {
+    for (const irx_election *e = runtime->handles; e; e = irx__view_of(e)->next_handle) {
         room++;
     }
     facts *all = calloc(room, sizeof *all);
     *count = 0;
-    for (irx_election *e = runtime->handles; all && e; e = e->next_handle) {
+    for (irx_election *e = runtime->handles; all && e; e = irx__view_of(e)->next_handle) {
         *count += note(e, &all[*count]);
     }
     pthread_mutex_unlock(&runtime->lock);

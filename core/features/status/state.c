@@ -107,7 +107,7 @@ static void write_locks(FILE *to, irx_election *e)
 
 static void write_check_command(FILE *to, const irx_election *e)
 {
-    const irx__command_place place = irx__command_place_of(&e->settings, NULL);
+    const irx__command_place place = irx__command_place_of(&irx__view_of(e)->settings, NULL);
     char *command = IRX__REMEDY(&place, "check");
     if (command) {
         fputs(",\"checkCommand\":", to);
@@ -162,7 +162,7 @@ static void write_state(FILE *to, const state *s)
     fprintf(to, ",\"feedCount\":%zu", irx__feeds_print(to, s->election, FEEDS_MAX));
     write_locks(to, s->election);
     fprintf(to, ",\"now\":%" PRId64, irx__clock_wall_ns() / 1000000);
-    fprintf(to, ",\"timeoutMs\":%" PRId64, s->election->options.timeout_ns / 1000000);
+    fprintf(to, ",\"timeoutMs\":%" PRId64, irx__view_of(s->election)->options.timeout_ns / 1000000);
     write_check_command(to, s->election);
     const irx__job_choice jobs = {JOBS_MAX, has_problem, &s->problems, s->filter};
     fputs(",\"jobs\":", to);
@@ -250,7 +250,7 @@ int irx_election_state_for(irx_election *election, const char *query, bool detai
         failed = s.problems.is_out_of_memory ? IRX_ENOMEM : 0;
     }
     if (!failed) {
-        s.name = election->settings.name;
+        s.name = irx__view_of(election)->settings.name;
         *json = print_redacted(&s);
     }
     irx__problems_free(&s.problems);

@@ -85,6 +85,18 @@ planted 'one file knows the mode' core/ticks/state/call.h 'irx_once once;'
 planted 'floors: runtime' core/runtime/drive.c '#include "features/jobs/jobs.h"'
 planted 'the election knows no feature' core/runtime/drive.c '#include "ticks/ticks.h"'
 planted 'the election names no feature' core/runtime/election.h 'struct irx__locks *locks;'
+planted 'the election is private' core/features/jobs/jobs.c '#include "runtime/election.h"'
+planted 'the election is private' core/cli/cli.h '#include "runtime/election.h"'
+planted 'the election is private' bindings/node/native/handle.cc '#include "../../../core/runtime/election.h"'
+harmless core/runtime/drive.c '#include "runtime/election.h"'
+harmless tests/runtime/test_front.c '#include "runtime/election.h"'
+harmless core/medium/local/sweep.c '#include "medium/local/election.h"'
+harmless core/features/jobs/jobs.c '#include "runtime/view.h"'
+mkdir -p "$work/tree/core/runtime"
+echo '#include "runtime/fork.h"' >"$work/tree/core/runtime/view.h"
+printf '#include "runtime/view.h"\n#include "election.h"\n' >"$work/tree/core/runtime/fork.h"
+refused 'the election is private: through two headers that include each other' \
+    'jobs.c:1: the election is private: view.h leads to' scripts/check_rules.py "$work/tree"
 planted 'features in one direction' core/features/locks/locks.c '#include "features/jobs/jobs.h"'
 planted 'features in one direction' core/features/groups/owners.c '#include "features/calls/calls.h"'
 planted 'one OS layer: conditions' core/runtime/loop.c '#ifdef __linux__'

@@ -3,7 +3,7 @@
 
 Most tests wait, and compute in bursts. Any fixed number of them either idles the cores or
 starves the tests' timers, so one starts only while threads seldom wait for a core. Jobs that only
-compute have the lowest priority, and take whatever time the others leave.
+compute have a low priority, and take whatever time the others leave.
 """
 
 import argparse
@@ -25,7 +25,7 @@ TICK = 0.05  # seconds
 SETTLE = 0.25  # seconds until the pressure shows a job that has started
 CROWDED = 0.8  # the pressure from which no more tests start
 # Where Linux shares the cores among sessions first, `nice` alone counts only within the session.
-LOWEST_PRIORITY = ["sh", "-c", '(echo 19 >/proc/self/autogroup) 2>&-; exec nice -n 19 "$@"', "-"]
+LOW_PRIORITY = ["sh", "-c", '(echo 10 >/proc/self/autogroup) 2>&-; exec nice -n 10 "$@"', "-"]
 
 
 def has_room(job: Job, running: list[Job], pressure: float) -> bool:
@@ -47,7 +47,7 @@ def has_room(job: Job, running: list[Job], pressure: float) -> bool:
 def start(job: Job) -> int:
     job.log.parent.mkdir(parents=True, exist_ok=True)
     job.began = time.monotonic()
-    priority = LOWEST_PRIORITY if "computes" in job.marks else []
+    priority = LOW_PRIORITY if "computes" in job.marks else []
     with job.log.open("w") as log, open(os.devnull) as nothing:
         files = enumerate((nothing, log, log))
         # Linux shares the cores among sessions first, so a job with many busy threads delays the

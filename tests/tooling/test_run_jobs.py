@@ -59,11 +59,11 @@ def test_a_job_without_deadlines_or_with_chance_is_not_run_again(run, mark):
     assert (status, ran) == (1, ["trial"])
 
 
-def test_a_job_that_computes_has_the_lowest_priority(run):
+def test_a_job_that_computes_has_a_low_priority(run):
     status, _, ran = run(
         "computes\tbuild", "needs\ttest\tbuild", build="nice >>ran", test="nice >>ran"
     )
-    assert (status, ran) == (0, ["build", "19", "test", str(os.nice(0))])
+    assert (status, ran) == (0, ["build", str(min(os.nice(0) + 10, 19)), "test", str(os.nice(0))])
 
 
 def test_a_job_that_computes_runs_beside_one_that_is_alone(run):

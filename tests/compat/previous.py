@@ -1,18 +1,22 @@
 """Builds the previous release.
 
-CI does this on every change, so it compiles as little as it can.
+CI does this on every change, so it compiles as little as it can: only the parts that a test asks
+for, and of those only the files whose objects the checkout's own build has not left in ccache.
 """
 
 import fcntl
 import json
+import os
 import shutil
 
-from .releases import PREVIOUS, ROOT, extract, run
+from .releases import HERE, PREVIOUS, ROOT, extract, run
 
 TREE = ROOT / "build/releases" / PREVIOUS
 NEST = TREE / "nestjs-module"
 # Reading the types of other packages would be most of the compiler's work.
 TRANSPILE = ["tsc", "--noCheck", "--noResolve", "--declaration", "false", "--types", "null"]
+# ccache runs the prefix only after a miss, and must not store that object under the usual flags.
+ON_A_MISS = {"CCACHE_PREFIX": str(HERE / "unoptimized.sh"), "CCACHE_READONLY_DIRECT": "1"}
 
 
 def link(path, target):
@@ -20,14 +24,25 @@ def link(path, target):
     path.symlink_to(target)
 
 
-def compile_bindings():
-    options = (ROOT / "build/.options").read_text().split()
-    options += [f"-DCMAKE_{language}_FLAGS_RELWITHDEBINFO=-O0" for language in ("C", "CXX")]
+def unpack():
+    shutil.rmtree(TREE, ignore_errors=True)
+    extract(TREE)
+    # Other packages come from this checkout, further up.
+    link(TREE / "node_modules/interrex", TREE)
+    link(TREE / "node_modules/@interrex/nestjs", NEST)
+    link(TREE / ".toolchain", ROOT / ".toolchain")
     shutil.copytree(ROOT / "third_party", TREE / "third_party", dirs_exist_ok=True)
     run(TREE / "scripts/third-party.sh")
-    targets = "interrex_node interrex_python interrex_command"
+
+
+def compile_targets(targets):
+    """The cache is only hit with the same flags and relative paths as in this checkout."""
+    options = (ROOT / "build/.options").read_text().replace(f"={ROOT}/", f"={TREE}/").split()
+    options.append("-DINTERREX_BUILD_TESTS=OFF")
+    if not shutil.which("ccache"):
+        options += [f"-DCMAKE_{language}_FLAGS_RELWITHDEBINFO=-O0" for language in ("C", "CXX")]
     script = f'. scripts/cmake.sh && configure build "$@" && compile build {targets}'
-    run("bash", "-c", script, "bash", *options, "-DINTERREX_BUILD_TESTS=OFF", cwd=TREE)
+    run("bash", "-c", script, "bash", *options, cwd=TREE, env=os.environ | ON_A_MISS)
 
 
 def compile_nest():
@@ -39,22 +54,24 @@ def compile_nest():
     run(*TRANSPILE, "-p", NEST)
 
 
-def build():
-    """Tests in several processes need it, and only the first builds."""
+def once(name, step, *arguments):
+    """Tests in several processes need each step, and only the first takes it."""
     TREE.parent.mkdir(parents=True, exist_ok=True)
     with TREE.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (TREE / ".built").exists():
-            build_anew()
+        if not (stamp := TREE / f".has-{name}").exists():
+            step(*arguments)
+            stamp.touch()
+
+
+def build_addon():
+    once("sources", unpack)
+    once("addon", compile_targets, "interrex_node")
     return TREE
 
 
-def build_anew():
-    shutil.rmtree(TREE, ignore_errors=True)
-    extract(TREE)
-    # Other packages come from this checkout, further up.
-    link(TREE / "node_modules/interrex", TREE)
-    link(TREE / "node_modules/@interrex/nestjs", NEST)
-    compile_bindings()
-    compile_nest()
-    (TREE / ".built").touch()
+def build():
+    build_addon()
+    once("programs", compile_targets, "interrex_python interrex_command")
+    once("nest", compile_nest)
+    return TREE

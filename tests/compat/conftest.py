@@ -12,6 +12,7 @@ pytest.register_assert_rewrite(
     "compat.sources",
     "compat.recovery",
     "compat.marks",
+    "compat.feeds",
 )
 
 

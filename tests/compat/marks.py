@@ -1,4 +1,4 @@
-"""The marks that a job ledger keeps for the jobs of crashed standbys, and for removed jobs."""
+"""A job ledger's marks for the jobs of crashed standbys, removed jobs and made-up ticks."""
 
 from .processes import until
 from .recovery import HOUR, record
@@ -50,4 +50,17 @@ def crashed_and_removed(tree, store):
     return {"data": store.dump()}
 
 
-WRITERS = {"marks-redis": (crashed_and_removed, Redis)}
+def made_up(tree, store):
+    """A manual run makes up for a tick that has failed."""
+    leader = Service(store, tree, "old").leading()
+    leader.call("fail", "report", 50 * YEAR)
+    leader.call("add", "report", YEAR)
+    until(lambda: record(leader, "report")["schedule"])
+    leader.call("runNow", "report", {"tick": 50 * YEAR})
+    until(lambda: '"madeUp":' in page(store), lambda: page(store))
+    facts = {"record": record(leader, "report")}
+    leader.kill()
+    return {**facts, "data": store.dump()}
+
+
+WRITERS = {"marks-redis": (crashed_and_removed, Redis), "made-up-redis": (made_up, Redis)}

@@ -14,6 +14,7 @@ WITH_LOCKS = "70fa42d"  # and with calls, pauses, manual runs and succession not
 WITH_FEEDS = "8bb99ec"  # and with steady leases, job histories and lists of supervised work
 WITH_SOURCES = "706680d"  # and with attempts, gaps and direct locks
 WITH_QUEUES = "bfb1b57"  # on PostgreSQL
+WITH_POSTGRES_FEEDS = "0323851"  # and with first starts, idle members and queues in namespaces
 COMMITS = {
     FIRST: "f63d5f5131d36bc549a2784df580741f8988f54f",
     "504ac8a": "504ac8aedca565cb498a302584015b1696fd4588",
@@ -24,9 +25,11 @@ COMMITS = {
     "a417aaf": "a417aafe46dbd91c3cdb58608cf556690d4c55a6",
     "e27f5ed": "e27f5edeb77f0f6901d9cb11defcd228b03f4451",
     WITH_QUEUES: "bfb1b57e15ba25d803103364e4cd5bb9534ac27a",
+    WITH_POSTGRES_FEEDS: "032385165dc5db35f2a8c83e505e3cca96232c3b",
 }
 RELEASES = list(COMMITS)
 SINCE_QUEUES = RELEASES[RELEASES.index(WITH_QUEUES) :]
+SINCE_POSTGRES_FEEDS = RELEASES[RELEASES.index(WITH_POSTGRES_FEEDS) :]
 # The only release that runs beside this checkout. Of the others, only the stored data is tested.
 PREVIOUS = RELEASES[-1]
 

@@ -7,7 +7,17 @@ import sys
 import tempfile
 from pathlib import Path
 
-from . import marks, operators, previous, recovery, sources, stored_jobs_and_groups, workers
+from . import (
+    feeds,
+    idle,
+    marks,
+    operators,
+    previous,
+    recovery,
+    sources,
+    stored_jobs_and_groups,
+    workers,
+)
 from .processes import PROGRAMS, Member, ask, leader_of, until
 from .releases import HERE, PREVIOUS, environment, run
 from .stores import STORES, Postgres, Redis, RedisMajority
@@ -15,6 +25,7 @@ from .stores import STORES, Postgres, Redis, RedisMajority
 VALUE = {"plan": ["α", 'a "quoted"\nline', None, True, 1.5], "cursor": 2**53 - 1}
 TERM, INCARNATION = 41, "0123456789abcdef" * 2
 RAISE_FENCE = f"SELECT interrex_fence('stock', '{TERM}-{INCARNATION}')"
+NAMESPACE = "staging"
 NOON = "2020-06-10T12:00:00+00:00"
 
 
@@ -72,6 +83,10 @@ def queue(tree, store):
     return {**ask("queue.js", tree, store.url), "data": store.dump()}
 
 
+def queue_in_namespace(tree, store):
+    return {**ask("queue.js", tree, store.url, NAMESPACE), "data": store.dump()}
+
+
 def postgres_queue(tree, store):
     store.server.say(python(tree, "print(fence.sql.postgres)"))
     added = ask("queue.js", tree, store.url)
@@ -106,6 +121,7 @@ INTEGRATIONS = {
     "ticks-cron": (cron, Redis),
     "ticks-celery": (celery, Redis),
     "fence-queue": (queue, Redis),
+    "fence-queue-namespace": (queue_in_namespace, Redis),
     "fence-queue-postgres": (postgres_queue, Postgres),
     "fence-redis": (redis_fence, Redis),
     "fence-postgres": (postgres_fence, Postgres),
@@ -123,7 +139,7 @@ def write(file, text):
 def main():
     tree = previous.build()
     writers = {backend: (election, store) for backend, store in STORES.items()} | INTEGRATIONS
-    for kind in (stored_jobs_and_groups, operators, workers, sources, recovery, marks):
+    for kind in (stored_jobs_and_groups, operators, workers, sources, recovery, marks, feeds, idle):
         writers |= kind.WRITERS
     for name, (writer, kind) in writers.items():
         file = HERE / f"stored/{PREVIOUS}/{name}.json"

@@ -23,8 +23,13 @@ class Sources:
         self.redis, self.postgres = redis, Postgres(redis.stack, redis.directory / "outbox")
         self.count = 0
 
-    def reader(self, tree, label, *, migrates):
+    def _service(self, tree, label):
         service = Service(self.redis, tree, label)
+        service.call("queue", self.redis.url)
+        return service
+
+    def reader(self, tree, label, *, migrates):
+        service = self._service(tree, label)
         if migrates:
             self.postgres.server.say(service.call("schema"))
         service.call("feed", self.redis.server.port, self.postgres.server.url)
@@ -46,8 +51,8 @@ class Sources:
         self.postgres.server.say("DELETE FROM outbox WHERE feed_number IS NULL")
         self.redis.client.xtrim("events", 0, approximate=False)
 
-    def expect_each_once(self, reader):
-        jobs = [[feed, n] for feed in ("outbox", "stream") for n in range(self.count)]
+    def expect_each_once(self, reader, since=0):
+        jobs = [[feed, n] for feed in ("outbox", "stream") for n in range(since, self.count)]
         until(lambda: len(reader.call("queued")) >= len(jobs), lambda: reader.call("feeds"))
         assert sorted(reader.call("queued")) == jobs
 

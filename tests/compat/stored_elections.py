@@ -10,6 +10,12 @@ def fixture(release, name):
     return json.loads((HERE / f"stored/{release}/{name}.json").read_text())
 
 
+def rows_of(data, name):
+    """The member rows in a dump of Redis, without their sessions and order."""
+    table = data[f"interrex:{{{name}}}:members"]
+    return sorted(row.split(" ", 2)[2] for key, row in table.items() if key[0] != "#")
+
+
 def check_reading(store, old):
     # A long timeout keeps the observer from giving the crashed leader up before it is asked.
     observer = Member(store, ROOT, "observer", hidden=True, candidate=False, timeout=600)

@@ -10,7 +10,6 @@ import http.server
 import json
 import re
 import threading
-from types import MappingProxyType
 from urllib.parse import urlsplit
 
 import private_postgres
@@ -27,7 +26,6 @@ LEASES = f"{GROUP}/namespaces/default/leases"
 
 class Store:
     protocol = "lease"
-    upgrade_step = MappingProxyType({})  # the options that a new member needs beside an old one
     has_server = True  # without one, only the highest term and the value are saved
     has_messages = True
     has_value = True
@@ -82,13 +80,11 @@ class Peers(Files):
         "?self=/proc/self/cwd/SELF&dir={state}"
     )
     has_server = False
-    upgrade_step = MappingProxyType({"takeover": "fast"})
 
 
 class HostDirectory(Peers):
     template = "host:a,b,c?self=SELF&dir={state}"
     has_messages = False
-    upgrade_step = Store.upgrade_step
 
 
 class HostPersist(HostDirectory):

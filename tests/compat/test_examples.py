@@ -2,6 +2,7 @@
 
 import json
 import re
+import signal
 import sys
 
 import pytest
@@ -34,20 +35,10 @@ NETWORKED = [
 TENANTS = ["tenant-events/worker.mjs", "tenant-events/worker.py"]
 NEST = ["bull-producer", "mqtt-gateway"]
 MANIFEST = "statefulset/peers.yaml"  # it needs a cluster
-# The examples that need a step from the changelog, as patterns and their replacements.
-UPGRADE_STEPS = {
-    # The demo freezes its leaders, and counts on the former default's failover.
-    "bull-producer/src/producer.ts": {"waitForStart: true": r"\g<0>, profile: 'fast'"},
-    "bull-producer/reporter.py": {r"label=LABEL\)": 'label=LABEL, profile="fast")'},
-    "tenant-events/worker.mjs": {
-        r"import \{ fencedQueue \}.*\n": "",
-        r"fencedQueue\((.*), (group\.election\(partition\))\)": r"\2.fence(\1)",
-    },
-    "tenant-events/worker.py": {
-        r", fenced_queue\n": "\n",
-        r"fenced_queue\((.*), (group\.election\(partition\))\)": r"\2.fence(\1)",
-    },
-}
+# The examples that need a step from the changelog, as {example: {pattern: replacement}}.
+UPGRADE_STEPS = {}
+# In Node.js and Python, the library drains on SIGTERM, and then lets the signal end the process.
+DRAINED = -signal.SIGTERM
 
 
 @pytest.fixture(scope="module")
@@ -103,7 +94,8 @@ def test_an_example_that_ends(old, example, tmp_path):
 def test_an_example_that_runs_until_a_signal(old, example, stack, tmp_path):
     program = Program(stack, command(old, example), INTERREX_URL=f"local://{tmp_path}")
     program.expect(LASTING[example])
-    assert program.stop() == 0
+    assert program.stop() == DRAINED
+    program.expect("no longer the leader")
 
 
 @pytest.mark.parametrize("example", NETWORKED)
@@ -114,7 +106,8 @@ def test_an_example_with_its_own_network(old, example, stack, tmp_path):
         ports.add(str(free_port()))
     voters = [Program(stack, [*words, port, ",".join(ports), tmp_path]) for port in ports]
     until(lambda: any("leads, term" in voter.output for voter in voters))
-    assert [voter.stop() for voter in voters] == [0, 0]
+    status = 0 if example.endswith(".c") else DRAINED
+    assert [voter.stop() for voter in voters] == [status, status]
 
 
 @pytest.mark.parametrize("example", TENANTS)
@@ -125,7 +118,7 @@ def test_a_group_turns_an_event_into_a_job(old, example, stack, tmp_path):
     program = Program(stack, command(old, example), REDIS_URL=store.url)
     data = until(lambda: store.client.hget(f"bull:events:acme-{event}", "data"))
     assert json.loads(data) == {"tenant": "acme", "id": event, "body": "hello"}
-    assert program.stop() == 0
+    assert program.stop() == DRAINED
 
 
 def test_the_nest_demo_turns_an_event_into_a_job(demo, stack):

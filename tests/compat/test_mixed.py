@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from .processes import LIMIT, Member, leader_of
+from .processes import Member, leader_of
 from .releases import ROOT, environment
 from .stores import STORES
 
@@ -28,7 +28,7 @@ def test_old_and_new_processes_share_an_election(old_tree, backend, stack, tmp_p
     old = Member(store, old_tree, "a")
     witness = Member(store, old_tree, "c", candidate=False)
     leader_of([old])
-    new = Member(store, ROOT, "b", **store.upgrade_step)
+    new = Member(store, ROOT, "b")
     members = [old, new, witness]
     terms = [lead(store, old, members, "from the release")]
 
@@ -48,16 +48,6 @@ def test_old_and_new_processes_share_an_election(old_tree, backend, stack, tmp_p
     assert leader_of([new]).state()["value"] == ("handed to a" if store.has_value else None)
     terms.append(lead(store, new, [new, witness], "after the crash"))
     assert terms == sorted(set(terms))
-
-
-def test_a_new_peer_beside_old_ones_is_told_the_upgrade_step(old_tree, stack, tmp_path):
-    store = STORES["peers"](stack, tmp_path)
-    leader_of([Member(store, old_tree, label) for label in "ab"])
-    url = store.url.replace("SELF", "c")
-    command = [ROOT / "build/interrex", "run", "--name", "billing", "--url", url, "true"]
-    refused = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=LIMIT)
-    assert refused.returncode != 0
-    assert 'set takeover to "fast" here, or stop all members once' in refused.stderr
 
 
 # Most turns end within a millisecond, and a few outlast a heartbeat. Two holders fail the mkdir.

@@ -5,12 +5,13 @@ import threading
 
 import pytest
 
+from . import previous
 from .processes import PROGRAMS, Program, until
 from .releases import ROOT
 from .stores import STORES, Redis
 
 REPLICAS = 2
-JOBS = ("report", "repeated", "unrepeated")
+JOBS = ("repeated", "unrepeated")
 
 
 class Shop:
@@ -80,7 +81,8 @@ class Shop:
     "backend",
     ["redis", *(pytest.param(it, marks=pytest.mark.long) for it in ("postgres", "etcd"))],
 )
-def test_an_upgrade_and_a_rollback_lose_and_double_nothing(old_tree, backend, stack, tmp_path):
+def test_an_upgrade_and_a_rollback_lose_and_double_nothing(backend, stack, tmp_path):
+    old_tree = previous.build_addon()
     redis = Redis(stack, tmp_path / "queues")
     shop = Shop(redis if backend == "redis" else STORES[backend](stack, tmp_path), redis)
     for _ in range(REPLICAS):

@@ -8,8 +8,8 @@ import pytest
 from interrex import Token, fence
 
 from .processes import ask
-from .releases import RELEASES, ROOT, SINCE_QUEUES
-from .renew import INCARNATION, TERM
+from .releases import RELEASES, ROOT, SINCE_POSTGRES_FEEDS, SINCE_QUEUES
+from .renew import INCARNATION, NAMESPACE, TERM
 from .stored_elections import check_reading, check_succession, fixture
 from .stores import STORES, Kubernetes, Postgres, Redis, ReplayedKubernetes, backends
 
@@ -85,6 +85,14 @@ def test_a_fenced_queue_keeps_its_register_slots_and_origins(restore):
     assert store.client.get(old["register"]) == old["token"]
     new = ask("queue.js", ROOT, store.url)
     assert new["origins"] == old["origins"]
+    assert store.client.get(old["register"]) == new["token"] != old["token"]
+
+
+@pytest.mark.parametrize("release", SINCE_POSTGRES_FEEDS)
+def test_a_queue_in_a_namespace_keeps_its_register(restore):
+    store, old = restore(Redis, "fence-queue-namespace")
+    assert store.client.get(old["register"]) == old["token"]
+    new = ask("queue.js", ROOT, store.url, NAMESPACE)
     assert store.client.get(old["register"]) == new["token"] != old["token"]
 
 

@@ -4,8 +4,8 @@ import pytest
 from importers import Importers
 
 from .processes import Member, ask, leader_of
-from .releases import RELEASES, ROOT, WITH_GROUPS, environment
-from .stored_elections import check_reading, fixture
+from .releases import RELEASES, ROOT, SINCE_POSTGRES_FEEDS, WITH_GROUPS, environment
+from .stored_elections import check_reading, fixture, rows_of
 from .stored_jobs_and_groups import (
     BACKENDS,
     PARTITIONS,
@@ -31,7 +31,7 @@ def restore(release, backend, stack, tmp_path):
 
 
 @each_backend
-def test_a_job_ledger_keeps_its_records_and_repeats_only_the_retry(restore):
+def test_a_job_ledger_keeps_its_records_and_repeats_only_the_retry(restore, release):
     store, old = restore("ledger")
     new = ask("ledger.py", "resume", store.url, more_jobs(store))
     assert new["again"] == dict.fromkeys(old["jobs"]) | {"retried": 2}
@@ -40,9 +40,9 @@ def test_a_job_ledger_keeps_its_records_and_repeats_only_the_retry(restore):
     crashed = old["jobs"]["crashed"]
     for run in (crashed, *crashed.get("recent", [])):
         run["outcome"] = "interrupted"
-    assert new["jobs"]["failed"]["last_failure"] is None or (
-        new["jobs"]["failed"]["last_failure"].pop("at") > 0  # 0.9 stores it, but does not list it
-    )
+    failure = new["jobs"]["failed"]["last_failure"]
+    if failure and release not in SINCE_POSTGRES_FEEDS:
+        assert failure.pop("at") > 0  # these releases stored it, but did not list it
     fields = old["jobs"]["done"].keys()  # a release may add others
     assert {job: {key: row[key] for key in fields} for job, row in new["jobs"].items()} == old[
         "jobs"
@@ -65,14 +65,10 @@ def test_members_keep_their_priorities_and_metadata(restore):
 
 def test_preferences_are_written_as_the_release_wrote_them(release, stack, tmp_path):
     """No API shows another member's `preempt` or `successor`, so the rows are compared."""
-
-    def rows(data):
-        table = data["interrex:{billing}:members"]
-        return sorted(row.split(" ", 2)[2] for key, row in table.items() if key[0] != "#")
-
     store = Redis(stack, tmp_path)
     preferring_members(store, ROOT)
-    assert rows(store.dump()) == rows(fixture(release, "preferences-redis")["data"])
+    old = fixture(release, "preferences-redis")
+    assert rows_of(store.dump(), "billing") == rows_of(old["data"], "billing")
 
 
 @each_backend

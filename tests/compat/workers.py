@@ -29,10 +29,7 @@ class Worker(Operator):
 
     def history(self):
         fields = ("lastSuccess", "lastFailure", "recent")
-        jobs = [{key: job[key] for key in fields} for job in self.call("jobs")]
-        for job in jobs:
-            (job["lastFailure"] or {}).pop("at", None)  # 0.9 stores it, but does not list it
-        return jobs
+        return [{key: job[key] for key in fields} for job in self.call("jobs")]
 
     def succeed_and_fail(self, tick):
         """Runs this tick and fails the next. Returns the `lastSuccess` that the first was given."""

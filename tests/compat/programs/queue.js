@@ -1,9 +1,9 @@
 'use strict';
-// Adds a job with a fixed slot to a fenced queue, and prints what the queue then holds: queue.js CHECKOUT URL.
+// Adds a job with a fixed slot to a fenced queue, and prints what the queue then holds: queue.js CHECKOUT URL [NAMESPACE].
 
 const { createRequire } = require('node:module');
 
-const [tree, url] = process.argv.slice(2);
+const [tree, url, namespace] = process.argv.slice(2);
 const load = createRequire(`${tree}/package.json`);
 const { Queue, createPostgresBackend } = load('bullmq');
 const { Election } = load('interrex');
@@ -14,6 +14,7 @@ async function main() {
   const isOnRedis = url.startsWith('redis:');
   const election = new Election({
     name: 'producer',
+    namespace,
     url: isOnRedis ? url : 'memory:',
     timeout: 5000,
   });

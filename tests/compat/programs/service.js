@@ -11,6 +11,7 @@ const tree = realpathSync(process.argv[2]);
 const load = createRequire(`${tree}/`);
 assert.ok(load.resolve('interrex').startsWith(`${tree}/bindings/`), 'another checkout was loaded');
 const { Election } = load('interrex');
+const { feedQueue } = load('interrex/bullmq');
 const { outboxSchema, postgresOutbox, redisStream } = load('interrex/sources');
 
 const election = new Election({ name: 'shop', links: 'off', ...JSON.parse(process.argv[3]) });
@@ -20,25 +21,38 @@ function crash(value) {
   process.kill(process.pid, 'SIGKILL');
 }
 
-let queue, feeds, contending;
+let queue, contending;
+const feeds = [];
 const periodic = new Map();
 const ticks = [];
 const actions = {
   schema: () => outboxSchema('outbox'),
+  async queue(url) {
+    const { Queue, createPostgresBackend } = load('bullmq');
+    const onPostgres = { connection: { connectionString: url, migrate: true } };
+    queue = url.startsWith('redis:')
+      ? new Queue('mail', { connection: { url } })
+      : new Queue('mail', onPostgres, createPostgresBackend);
+    await queue.waitUntilReady();
+  },
   feed(port, connectionString) {
-    const connection = { host: '127.0.0.1', port };
-    queue = new (load('bullmq').Queue)('mail', { connection });
     const pool = new (load('pg').Pool)({ connectionString });
-    const redis = new (load('ioredis').Redis)(connection);
+    const redis = new (load('ioredis').Redis)({ host: '127.0.0.1', port });
     const sources = {
       outbox: postgresOutbox(pool, { table: 'outbox', retention: 86_400_000 }),
       stream: redisStream(redis, { key: 'events' }, ({ fields }) => [
         { name: 'stream', data: { n: Number(fields.n) } },
       ]),
     };
-    feeds = Object.entries(sources).map(([name, source]) =>
-      load('interrex/bullmq').feedQueue(queue, election, { name }, source),
-    );
+    for (const [name, source] of Object.entries(sources))
+      feeds.push(feedQueue(queue, election, { name }, source));
+  },
+  /** Adds a feed whose only event has the time `at`. Without that, it has none. */
+  feedOne(name, at) {
+    async function* source({ after }) {
+      if (at && !after) yield { position: 1, at, jobs: [{ name, data: { n: 0 } }] };
+    }
+    feeds.push(feedQueue(queue, election, { name }, source));
   },
   feeds: () => feeds.map((feed) => feed.status()),
   queued: async () => (await queue.getWaiting()).map(({ name, data }) => [name, data.n]),

@@ -17,12 +17,7 @@ const { redisStream } = load('interrex/sources');
 const { Redis } = load('ioredis');
 
 const PERIOD = 500;
-/** Each job's options before and after the upgrade. */
-const JOBS = {
-  report: [{ retry: true, overlap: 'wait' }, { retry: true }],
-  repeated: [{}, { retry: true }],
-  unrepeated: [{}, { retry: false }],
-};
+const JOBS = { repeated: { retry: true }, unrepeated: { retry: false } };
 // Each release's default profile, with a lease that a busy machine can keep.
 const election = new Election({ name: 'shop', url, label, links: 'off', timeout: 10_000 });
 const redis = new Redis(redisUrl);
@@ -65,8 +60,8 @@ async function main() {
   const toJobs = ({ fields }) => [{ name: 'event', data: { n: Number(fields.n), by: label } }];
   const events = redisStream(redis, { key: 'events' }, toJobs);
   feedQueue(queueOf('events'), election, { name: 'events' }, events);
-  for (const [job, [before, after]] of Object.entries(JOBS))
-    election.every(job, PERIOD, (run) => report(job, run), label === 'upgraded' ? after : before);
+  for (const [job, options] of Object.entries(JOBS))
+    election.every(job, PERIOD, (run) => report(job, run), options);
   election.on('elected', () => election.tryLead((leadership) => produce(rows, leadership)));
   await election.start();
   const counting = countUntilStopped();

@@ -15,6 +15,9 @@ const LEAD_MS = 6000; // for a row's first steps, before its second 0
 const POLL_MS = 100;
 const EARLY_MS = 10; // a timer of Node.js can fire just before its time
 
+/** The entries that run the whole table. The others run its share, except under INTERREX_TESTS=all. */
+const IN_FULL = ['every', 'runOnce'];
+
 const optionsOf = ({ ticks: _ticks, does: _does, ...options }) => options;
 const optionNamesOf = (row) => Object.values(row.jobs).flatMap((it) => Object.keys(optionsOf(it)));
 const periodOf = ({ ticks }) => (ticks.length > 1 ? ticks[1] - ticks[0] : 0);
@@ -24,8 +27,10 @@ const sleepUntil = async (ms) => {
 
 /** The [name, row] pairs that apply to an entry. */
 function rowsOf({ name, canAdd }) {
+  const isInFull = IN_FULL.includes(name) || process.env.INTERREX_TESTS === 'all';
   return Object.entries(table.rows).filter(
     ([, row]) =>
+      (isInFull || row.share) &&
       !row.only &&
       (name === 'runOnce' ? row.runOnce : row.runOnce !== 'only') &&
       (canAdd || !/\b(add|remove) /.test(row.steps)) &&

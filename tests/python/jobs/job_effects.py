@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import functools
 import json
+import os
 import re
 import sys
 import threading
@@ -18,6 +19,7 @@ from relay import Relay
 from interrex import Election, LeadershipLost, aio
 
 TABLE = json.loads((ROOT / "tests/effects/jobs.json").read_text())
+IN_FULL = os.environ.get("INTERREX_TESTS") == "all"
 LEAD_S = 6  # for a row's first steps, before its second 0
 POLL_S = 0.1
 TIMES = {"grace", "jitter", "retryDelay", "timeLimit", "drainLimit"}
@@ -47,7 +49,8 @@ def rows_of(method, flavour="threads"):
     return {
         name: row
         for name, row in TABLE["rows"].items()
-        if (row.get("runOnce") if method == "run_once" else row.get("runOnce") != "only")
+        if (IN_FULL or row.get("share"))
+        and (row.get("runOnce") if method == "run_once" else row.get("runOnce") != "only")
         and row.get("only", flavour) == flavour
         and option_names(row) <= set(TABLE["options"][method])
     }

@@ -73,6 +73,11 @@ static void open_pair(member pair[MEMBERS], const char *timeout_ms)
     }
 }
 
+static void await_pair(const member pair[MEMBERS])
+{
+    await_acquainted((irx_election *[]){pair[0].e, pair[1].e}, MEMBERS);
+}
+
 static void take_events(member *m)
 {
     irx_event *event;
@@ -151,9 +156,7 @@ static void take_part(void)
     uint64_t ticket;
     open_pair(pair, "1000");
     int leader = leader_of(pair);
-    await_following(pair[1 - leader].e);
-    await_members(pair[0].e, 2);
-    await_members(pair[1].e, 2);
+    await_pair(pair);
     await_beats(5);
     assert_int_equal(irx_election_publish(pair[leader].e, "first", 5, &ticket), 0);
     assert_int_equal(await_settled(pair[leader].e, ticket, NULL), 0);
@@ -231,8 +234,7 @@ static void a_message_reaches_nobody_and_says_so(void **state)
     uint64_t ticket;
     open_pair(pair, "1000");
     int leader = leader_of(pair);
-    await_following(pair[1 - leader].e);
-    await_members(pair[leader].e, 2);
+    await_pair(pair);
     assert_int_equal(irx_election_send(pair[leader].e, IRX_TO_MEMBER, session_of(&pair[1 - leader]),
                                        "x", 1, &ticket),
                      0);
@@ -316,9 +318,7 @@ static void one_member_direct_and_one_through_it(void **state)
         open_by(&pair[first], ports[first], first, "1000");
         await_leading(pair[first].e);
         open_by(&pair[1 - first], ports[1 - first], 1 - first, "1000");
-        await_following(pair[1 - first].e);
-        await_members(pair[1].e, 2);
-        await_members(pair[0].e, 2);
+        await_pair(pair);
         /* Who is heard directly can be told something through the pooler. */
         assert_int_equal(
             irx_election_send(pair[0].e, IRX_TO_MEMBER, session_of(&pair[1]), "hello", 5, &ticket),

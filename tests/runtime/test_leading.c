@@ -244,22 +244,8 @@ static void a_transfer_goes_where_it_is_sent(void **state)
     for (int i = 0; i < 4; i++) {
         list[i] = open_election("memory:leading", "x", "candidate", i == 3 ? "false" : "true",
                                 "namespace", "transfer", NULL);
-        irx_election_start(list[i]);
-        if (i == 0) {
-            await_leading(list[0]);
-        } else {
-            await_following(list[i]);
-        }
     }
-    irx_member_info *members = NULL;
-    size_t count = 0;
-    int64_t until_ms = now_ms() + PATIENCE_MS;
-    while (count != 4 && now_ms() < until_ms) {
-        irx_members_free(members);
-        sleep_ms(2);
-        irx_election_members(list[0], &members, &count);
-    }
-    irx_members_free(members);
+    start_together(list, 4);
     assert_int_equal(irx_election_transfer(list[1], session_of(list[2])), IRX_ENOTLEADER);
     assert_int_equal(irx_election_transfer(list[0], (irx_id){1, 2}), IRX_ENOMEMBER);
     assert_int_equal(irx_election_transfer(list[0], (irx_id){0, 0}), IRX_ENOMEMBER);
@@ -303,13 +289,10 @@ static void failed_work_gives_each_candidate_a_turn(void **state)
     for (int i = 0; i < COUNT; i++) {
         members[i] = open_election("memory:leading", "turns", "heartbeat_ms", "50", "timeout_ms",
                                    "1500", NULL);
-        irx_election_start(members[i]);
-        expect_event(members[i], IRX_STARTED); /* they rank in the order of joining */
-        (i == 0 ? await_leading : await_following)(members[i]);
     }
+    start_together(members, COUNT);
     for (int i = 0; i < COUNT; i++) {
         sleep_ms(i > 0 ? 2 * TIMEOUT_MS : 0);
-        await_members(members[i], COUNT); /* it can name only one that it knows */
         assert_int_equal(irx_election_resign_after_jobs(members[i]), 0);
         irx_event *defeat = await_event(members[i], IRX_DEFEATED);
         assert_int_equal(defeat->reason, IRX_REASON_RESIGNED);

@@ -21,17 +21,6 @@ static irx_id session_of(irx_election *e)
     return status.session;
 }
 
-static void await_leader(irx_election *e, irx_id session)
-{
-    int64_t until_ms = now_ms() + PATIENCE_MS;
-    irx_status status;
-    do {
-        assert_true(now_ms() < until_ms);
-        sleep_ms(1);
-        assert_int_equal(irx_election_status(e, &status), 0);
-    } while (irx_id_none(status.leader.session) || !irx_id_equal(status.leader.session, session));
-}
-
 int send_text(irx_election *e, irx_audience audience, irx_id to, const char *text, uint64_t *ticket)
 {
     return irx_election_send(e, audience, to, text, strlen(text), ticket);
@@ -64,10 +53,7 @@ void gather(group *g, const char *name)
     for (int i = 1; i < MEMBERS; i++) {
         assert_int_equal(send_text(g->member[i], IRX_TO_ALL, nobody, GREETING, NULL), 0);
     }
-    for (int i = 0; i < MEMBERS; i++) {
-        await_members(g->member[i], MEMBERS);
-        await_leader(g->member[i], g->session[0]);
-    }
+    await_acquainted(g->member, MEMBERS);
 }
 
 void disperse(group *g)

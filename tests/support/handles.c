@@ -113,6 +113,53 @@ void await_members(irx_election *election, size_t wanted)
     }
 }
 
+static bool lists_as_itself(irx_election *viewer, irx_election *member)
+{
+    irx_status status;
+    irx_member_info *own = nullptr, *seen = nullptr;
+    assert_int_equal(irx_election_status(member, &status), 0);
+    const bool agree = irx_election_member(member, status.session, &own) == 0 &&
+                       irx_election_member(viewer, status.session, &seen) == 0 &&
+                       own->candidate == seen->candidate;
+    irx_members_free(own);
+    irx_members_free(seen);
+    return agree;
+}
+
+static bool is_acquainted(irx_election *viewer, irx_election *const members[], size_t count)
+{
+    irx_status status;
+    assert_int_equal(irx_election_status(viewer, &status), 0);
+    bool knows_all = !irx_id_none(status.leader.session);
+    for (size_t i = 0; i < count && knows_all; i++) {
+        knows_all = lists_as_itself(viewer, members[i]);
+    }
+    return knows_all;
+}
+
+void await_acquainted(irx_election *const members[], size_t count)
+{
+    const int64_t until_ms = now_ms() + PATIENCE_MS;
+    for (size_t i = 0; i < count; i++) {
+        while (!is_acquainted(members[i], members, count)) {
+            if (now_ms() > until_ms) {
+                complain(members[i], "does not know its leader and all members");
+            }
+            sleep_ms(1);
+        }
+    }
+}
+
+void start_together(irx_election *const members[], size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        assert_int_equal(irx_election_start(members[i]), 0);
+        expect_event(members[i], IRX_STARTED);
+        await_leading(members[0]);
+    }
+    await_acquainted(members, count);
+}
+
 void await_following(irx_election *election)
 {
     int64_t until_ms = now_ms() + PATIENCE_MS;

@@ -21,6 +21,12 @@ void remove_directory(const char *path);
 void await_leading(irx_election *election);
 void await_following(irx_election *election); /* somebody else leads, as far as it knows */
 void await_members(irx_election *election, size_t wanted);
+/* Waits until each knows the leader, and lists all of them as they list themselves. A leader can
+ * name only a successor that it knows, and without one it leads again after a resignation. */
+void await_acquainted(irx_election *const members[], size_t count);
+/* Starts open elections in this order, which is their rank. The first leads, and all are acquainted.
+ * Takes the events up to each one's IRX_STARTED. */
+void start_together(irx_election *const members[], size_t count);
 /* Takes events until one of this kind; the others are dropped. The caller frees it. */
 irx_event *await_event(irx_election *election, irx_event_kind kind);
 void expect_event(irx_election *election, irx_event_kind kind); /* as above, and frees it */

@@ -13,6 +13,7 @@ const {
   next,
   open,
   started,
+  together,
   until,
 } = require('../support/elections.js');
 const { startPostgres, trouble, withServer } = require('../support/postgres.js');
@@ -66,9 +67,11 @@ describe('PostgreSQL', () => {
 
   it('the table is read by SQL: who leads, since when, and who takes part', async (t) => {
     const name = freshName();
-    const leader = await leading(t, { name, url: place.server.url, label: "O'Leader" });
-    const follower = await started(t, { name, url: place.server.url });
-    await acquainted(leader, follower);
+    const [leader] = await together(
+      t,
+      { name, url: place.server.url, label: "O'Leader" },
+      { name, url: place.server.url },
+    );
     assert.equal(
       await place.server.say(
         `SELECT session, label, term, renewed_at > now() - interval '1 day',
@@ -110,9 +113,11 @@ describe('PostgreSQL', () => {
 
   it('a backend that is terminated costs nobody the election for long', async (t) => {
     const name = freshName();
-    const first = await leading(t, { name, url: place.server.url });
-    const second = await started(t, { name, url: place.server.url });
-    await acquainted(first, second);
+    const [first, second] = await together(
+      t,
+      { name, url: place.server.url },
+      { name, url: place.server.url },
+    );
     const reconnects = () => [first, second].map((election) => election.metrics().reconnects);
     const before = reconnects();
     await place.server.say(

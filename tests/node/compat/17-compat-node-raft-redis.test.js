@@ -92,8 +92,6 @@ describe('what it offers:', () => {
   it('reelect, also as stepdown: elected again or defeated by the winner', async (t) => {
     const { leader, followers } = await cluster(t, server, 2);
     const [follower] = followers;
-    // Each stands by until it has looked for the old package, and a leader without a rival is elected again.
-    await until(() => leader.election.members().every((it) => it.candidate), 'both compete');
     leader.log.length = 0;
     const won = next(follower, 'elected');
     const lost = next(leader, 'defeated');

@@ -3,7 +3,14 @@
 
 const assert = require('node:assert/strict');
 const { it } = require('node:test');
-const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
+const {
+  acquainted,
+  freshName,
+  leading,
+  started,
+  together,
+  until,
+} = require('../support/elections.js');
 const { onEveryMedium } = require('../support/media.js');
 
 onEveryMedium((place, medium) => {
@@ -53,11 +60,7 @@ onEveryMedium((place, medium) => {
 
   it('says no at once when leadership is given up, and so does role', async (t) => {
     const name = freshName();
-    const pair = [
-      await leading(t, { name, url: place.url }),
-      await started(t, { name, url: place.url }),
-    ];
-    await acquainted(...pair); // so that nobody leads again at once
+    const pair = await together(t, { name, url: place.url }, { name, url: place.url });
     const resigned = pair[0].resign();
     assert.equal(pair[0].isLeader(), false);
     assert.notEqual(pair[0].role, 'leader');

@@ -4,12 +4,12 @@
 const assert = require('node:assert/strict');
 const { it } = require('node:test');
 const {
-  acquainted,
   freshName,
   leading,
   namesOf,
   next,
   started,
+  together,
   until,
 } = require('../support/elections.js');
 const { onEveryMedium, onSharedMedia } = require('../support/media.js');
@@ -47,9 +47,7 @@ onEveryMedium((place) => {
 
   it('resign hands over, and contends again', async (t) => {
     const name = freshName();
-    const first = await leading(t, { name, url: place.url });
-    const second = await started(t, { name, url: place.url });
-    await acquainted(first, second);
+    const [first, second] = await together(t, { name, url: place.url }, { name, url: place.url });
     const defeat = next(first, 'defeated');
     const { term } = first;
     await first.resign();
@@ -75,10 +73,12 @@ onEveryMedium((place) => {
 
   it('transfer names the successor', async (t) => {
     const name = freshName();
-    const first = await leading(t, { name, url: place.url });
-    const second = await started(t, { name, url: place.url });
-    const third = await started(t, { name, url: place.url });
-    await acquainted(first, second, third);
+    const [first, second, third] = await together(
+      t,
+      { name, url: place.url },
+      { name, url: place.url },
+      { name, url: place.url },
+    );
     const defeat = next(first, 'defeated');
     await first.transfer(third.id);
     assert.equal((await defeat)[0].reason, 'transferred');

@@ -4,7 +4,7 @@
 const assert = require('node:assert/strict');
 const { describe, it } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { acquainted, freshName, leading, next, started, until } = require('../support/elections.js');
+const { freshName, leading, next, together, until } = require('../support/elections.js');
 const { onEveryMedium, onMedium } = require('../support/media.js');
 
 onEveryMedium((place) => {
@@ -17,9 +17,7 @@ onEveryMedium((place) => {
       it(`${how} waits for the work in progress`, async (t) => {
         const name = freshName();
         const options = { name, url: place.url, timeout: 1500 };
-        const election = await leading(t, options);
-        const successor = await started(t, options);
-        await acquainted(election, successor);
+        const [election, successor] = await together(t, options, options);
         let finish;
         const work = new Promise((resolve) => (finish = resolve));
         let held;
@@ -50,9 +48,11 @@ onEveryMedium((place) => {
 
   it('work that does not end is cut off at drainLimit', async (t) => {
     const name = freshName();
-    const election = await leading(t, { name, url: place.url, drainLimit: 150 });
-    const successor = await started(t, { name, url: place.url });
-    await acquainted(election, successor);
+    const [election, successor] = await together(
+      t,
+      { name, url: place.url, drainLimit: 150 },
+      { name, url: place.url },
+    );
     let held;
     const led = election.lead(async (leadership) => {
       held = leadership;

@@ -5,13 +5,12 @@ const assert = require('node:assert/strict');
 const { it } = require('node:test');
 const { Election, InterrexError } = require('interrex');
 const {
-  acquainted,
   freshName,
   leading,
   namesOf,
   next,
   open,
-  started,
+  together,
   until,
 } = require('../support/elections.js');
 const { onEveryMedium, onMedium } = require('../support/media.js');
@@ -21,9 +20,11 @@ const { run } = require('../support/child.js');
 onEveryMedium((place) => {
   it('elected before defeated, one each, with roles and leaders beside them', async (t) => {
     const name = freshName();
-    const first = await leading(t, { name, url: place.url, label: 'first' });
-    const second = await started(t, { name, url: place.url, label: 'second' });
-    await acquainted(first, second);
+    const [first, second] = await together(
+      t,
+      { name, url: place.url, label: 'first' },
+      { name, url: place.url, label: 'second' },
+    );
     const terms = [first.term];
     await first.resign();
     await second.whenLeader();

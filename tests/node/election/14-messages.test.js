@@ -12,7 +12,7 @@ const {
   leading,
   next,
   open,
-  started,
+  together,
   until,
 } = require('../support/elections.js');
 const { onMedium, onSharedMedia, sideBySide } = require('../support/media.js');
@@ -24,10 +24,12 @@ const POSTGRES_LIMIT = 5901; // what is left of a NOTIFY's 8000 bytes
 async function three(t, place) {
   const name = freshName();
   const options = { name, url: place.url, timeout: 4000 }; // a message may take a third of it
-  const leader = await leading(t, { ...options, label: 'leader' });
-  const first = await started(t, { ...options, label: 'first' });
-  const second = await started(t, { ...options, label: 'second' });
-  await acquainted(leader, first, second);
+  const [leader, first, second] = await together(
+    t,
+    { ...options, label: 'leader' },
+    { ...options, label: 'first' },
+    { ...options, label: 'second' },
+  );
   await until(
     () => [first, second].every((follower) => follower.leader?.id === leader.id),
     'both know their leader',
@@ -186,9 +188,11 @@ sideBySide((place, medium) => {
 
   it('are sent and received by an observer, too', async (t) => {
     const name = freshName();
-    const leader = await leading(t, { name, url: place.url });
-    const observer = await started(t, { name, url: place.url, candidate: false });
-    await acquainted(leader, observer);
+    const [leader, observer] = await together(
+      t,
+      { name, url: place.url },
+      { name, url: place.url, candidate: false },
+    );
     await until(() => observer.leader !== null, 'it knows the leader');
     leader.on('message', ({ from, data }) => leader.send(from, data + 1));
     const answer = next(observer, 'message');
@@ -307,9 +311,11 @@ onSharedMedia((place) => {
 onMedium('redis', (place) => {
   it('do not leave while the store is away, and do again when it is back', async (t) => {
     const name = freshName();
-    const leader = await leading(t, { name, url: place.url });
-    const follower = await started(t, { name, url: place.url });
-    await acquainted(leader, follower);
+    const [leader, follower] = await together(
+      t,
+      { name, url: place.url },
+      { name, url: place.url },
+    );
     await place.server.kill();
     await until(
       () => leader.log.some(([event, error]) => event === 'error' && error.code === 'UNREACHABLE'),

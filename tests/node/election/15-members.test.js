@@ -6,7 +6,15 @@ const { it } = require('node:test');
 const { Election, InterrexError } = require('interrex');
 const native = require('../../../bindings/node/native/native.js');
 const { run } = require('../support/child.js');
-const { acquainted, freshName, leading, open, started, until } = require('../support/elections.js');
+const {
+  acquainted,
+  freshName,
+  leading,
+  open,
+  started,
+  together,
+  until,
+} = require('../support/elections.js');
 const { onMedium, onSharedMedia, sideBySide } = require('../support/media.js');
 
 const LIMIT = 4096;
@@ -46,9 +54,11 @@ sideBySide((place) => {
 
   it('changes for all, with an event', async (t) => {
     const name = freshName();
-    const leader = await leading(t, { name, url: place.url, meta: 1 });
-    const follower = await started(t, { name, url: place.url, meta: 2 });
-    await acquainted(leader, follower);
+    const [leader, follower] = await together(
+      t,
+      { name, url: place.url, meta: 1 },
+      { name, url: place.url, meta: 2 },
+    );
     assert.equal(await follower.setMeta({ busy: true }), undefined);
     assert.deepEqual(follower.meta, { busy: true });
     await until(() => metaOf(leader, follower.id)?.busy, 'the leader sees it');
@@ -67,9 +77,11 @@ sideBySide((place) => {
 
   it('is the last that was said, whatever the order of the answers', async (t) => {
     const name = freshName();
-    const leader = await leading(t, { name, url: place.url });
-    const follower = await started(t, { name, url: place.url });
-    await acquainted(leader, follower);
+    const [leader, follower] = await together(
+      t,
+      { name, url: place.url },
+      { name, url: place.url },
+    );
     await Promise.all(Array.from({ length: 20 }, (_, i) => follower.setMeta(i)));
     await until(() => metaOf(leader, follower.id) === 19, 'the last one');
   });
@@ -171,11 +183,11 @@ onSharedMedia((place) => {
 onMedium('redis', (place) => {
   it('is written again where the store came back empty', async (t) => {
     const name = freshName();
-    const elections = [
-      await leading(t, { name, url: place.url, meta: 'one' }),
-      await started(t, { name, url: place.url, meta: 'two' }),
-    ];
-    await acquainted(...elections);
+    const elections = await together(
+      t,
+      { name, url: place.url, meta: 'one' },
+      { name, url: place.url, meta: 'two' },
+    );
     await elections[1].setMeta('changed');
     await place.server.kill();
     await place.server.run();

@@ -6,7 +6,15 @@ const { it } = require('node:test');
 const { InterrexError } = require('interrex');
 const native = require('../../../bindings/node/native/native.js');
 const { run } = require('../support/child.js');
-const { acquainted, freshName, leading, open, started, until } = require('../support/elections.js');
+const {
+  acquainted,
+  freshName,
+  leading,
+  open,
+  started,
+  together,
+  until,
+} = require('../support/elections.js');
 const { onSharedMedia, sideBySide } = require('../support/media.js');
 
 const LIMIT = 64 * 1024;
@@ -70,9 +78,11 @@ sideBySide((place) => {
 
   it('is the leader to publish, and nobody else', async (t) => {
     const name = freshName();
-    const leader = await leading(t, { name, url: place.url });
-    const follower = await started(t, { name, url: place.url });
-    await acquainted(leader, follower);
+    const [leader, follower] = await together(
+      t,
+      { name, url: place.url },
+      { name, url: place.url },
+    );
     await leader.publish('right');
     await assert.rejects(follower.publish('wrong'), { name: 'InterrexError', code: 'NOT_LEADER' });
     const { draining } = await leader.whenLeader();

@@ -4,7 +4,7 @@
 const assert = require('node:assert/strict');
 const { it } = require('node:test');
 const { runCoordinator } = require('interrex/node-cron');
-const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
+const { freshName, together, until } = require('../support/elections.js');
 
 const key = (second) => `invoices:2020-01-15T08:00:0${second}.000Z`;
 
@@ -16,9 +16,7 @@ const missedBy = (election) =>
 /** A leader that has not set up its schedule yet, and a standby that knows it. */
 async function pair(t, options, ofStandby) {
   const place = { name: freshName(), url: 'memory:', ...options };
-  const leader = await leading(t, place);
-  const standby = await started(t, { ...place, ...ofStandby });
-  await acquainted(leader, standby);
+  const [leader, standby] = await together(t, place, { ...place, ...ofStandby });
   await until(() => standby.leader?.id === leader.id, 'the standby knows the leader');
   return { leader, standby };
 }

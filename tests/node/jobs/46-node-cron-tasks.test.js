@@ -6,7 +6,7 @@ const { describe, it } = require('node:test');
 const cron = require('node-cron');
 const { current } = require('interrex');
 const { runCoordinator } = require('interrex/node-cron');
-const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
+const { freshName, leading, started, together, until } = require('../support/elections.js');
 
 const EVERY_SECOND = '* * * * * *';
 const logger = { info() {}, warn() {}, error() {}, debug() {} };
@@ -82,8 +82,7 @@ describe('a task of node-cron', { concurrency: true }, () => {
 
   it('with noOverlap never runs beside a former leader, and its skips are not missed ticks', async (t) => {
     const same = place({ drainLimit: 20 });
-    const [leader, standby] = [await leading(t, same), await started(t, same)];
-    await acquainted(leader, standby);
+    const [leader, standby] = await together(t, same, same);
     const runs = [];
     let finish;
     const long = () => new Promise((resolve) => runs.push('leader') && (finish = resolve));

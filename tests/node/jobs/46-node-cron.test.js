@@ -5,13 +5,11 @@ const assert = require('node:assert/strict');
 const { it } = require('node:test');
 const cron = require('node-cron');
 const { runCoordinator } = require('interrex/node-cron');
-const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
+const { freshName, leading, started, together, until } = require('../support/elections.js');
 
 it('only the leader runs a tick, and its end waits for the run', async (t) => {
   const place = { name: freshName(), url: 'memory:' };
-  const leader = await leading(t, place);
-  const follower = await started(t, place);
-  await acquainted(leader, follower);
+  const [leader, follower] = await together(t, place, place);
   const runs = [];
   const reasons = [];
   let finish;

@@ -9,7 +9,7 @@ const cron = require('node-cron');
 const { Registry } = require('prom-client');
 const { prometheus } = require('interrex/metrics');
 const { runCoordinator } = require('interrex/node-cron');
-const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
+const { freshName, leading, started, together, until } = require('../support/elections.js');
 const { sideBySide } = require('../support/media.js');
 const { startRedis } = require('../support/redis.js');
 
@@ -120,9 +120,7 @@ it('a task of node-cron runs now, for a standby and for the command', async (t) 
 
 it('runNow does not hold up a handover that waits for its caller', async (t) => {
   const place = { name: freshName(), url: 'memory:', drainLimit: 600_000 };
-  const leader = await leading(t, place);
-  const standby = await started(t, place);
-  await acquainted(leader, standby);
+  const [leader, standby] = await together(t, place, place);
   const options = { name: 'job', distributed: true, runCoordinator: runCoordinator(leader) };
   const task = cron.schedule('0 0 1 1 *', never, options);
   t.after(() => task.destroy());

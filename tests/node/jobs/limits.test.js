@@ -12,7 +12,7 @@ const cron = require('node-cron');
 const { Partitions, current } = require('interrex');
 const fence = require('interrex/fence');
 const { runCoordinator } = require('interrex/node-cron');
-const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
+const { freshName, leading, started, together, until } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
 
 const SLOW_START_MS = 1000; // an attempt that is abandoned before it has begun throws nothing
@@ -216,8 +216,7 @@ it('names the tick of a manual run that is aborted', async (t) => {
 
 it('abortJob frees the lock of a former leader', async (t) => {
   const options = inMemory({ drainLimit: 20 });
-  const [first, second] = [await leading(t, options), await started(t, options)];
-  await acquainted(first, second);
+  const [first, second] = await together(t, options, options);
   let hangs = false;
   const run = first.runOnce('job', 1, () => ((hangs = true), hang()), { overlap: 'wait' });
   await until(() => hangs, 'the run');

@@ -5,7 +5,7 @@ const assert = require('node:assert/strict');
 const { describe, it } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Election, Partitions } = require('interrex');
-const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
+const { freshName, leading, started, together, until } = require('../support/elections.js');
 const { drained } = require('../support/groups.js');
 
 const place = (more) => ({ name: freshName(), url: 'memory:', ...more });
@@ -47,9 +47,7 @@ describe('progressTimeout', { concurrency: true }, () => {
 
   it('resigns when the function does not return, and runs it again when it has', async (t) => {
     const at = place();
-    const election = await leading(t, at);
-    const other = await started(t, at);
-    await acquainted(election, other);
+    const [election, other] = await together(t, at, at);
     let finish;
     const work = () => (finish ? 'second' : new Promise((resolve) => (finish = resolve)));
     const led = election.lead(work, { progressTimeout: 50 });

@@ -9,7 +9,7 @@ const { getHeapStatistics, setFlagsFromString } = require('node:v8');
 const { runInNewContext } = require('node:vm');
 const { Election, current } = require('interrex');
 const { TestElection } = require('interrex/testing');
-const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
+const { freshName, leading, started, together, until } = require('../support/elections.js');
 
 const HOUR = 3_600_000;
 const QUICK = { restartDelay: 1, maxRestartDelay: 1 };
@@ -29,8 +29,7 @@ function testElection(t, options) {
 
 async function pair(t) {
   const at = place();
-  const members = [await leading(t, at), await started(t, at)];
-  await acquainted(...members);
+  const members = await together(t, at, at);
   return members;
 }
 

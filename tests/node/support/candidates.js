@@ -31,15 +31,14 @@ function candidateOn(t, server, options) {
   return candidate;
 }
 
-/** `count` candidates of one kind that all know each other: { leader, followers, all }. */
+/** `count` candidates of one kind that all see each other compete: { leader, followers, all }. */
 async function cluster(t, server, count, options = {}) {
   const kind = options.kind ?? freshKind();
   const all = Array.from({ length: count }, () => candidateOn(t, server, { ...options, kind }));
   await Promise.all(all.map((candidate) => candidate.start()));
-  await until(
-    () => all.every((candidate) => candidate.election.members().length === count),
-    'all know each other',
-  );
+  // Each stands by until it has looked for the old package.
+  const seenBy = ({ election }) => election.members().filter(({ candidate }) => candidate).length;
+  await until(() => all.every((it) => seenBy(it) === count), 'each sees all as candidates');
   const leader = await until(() => all.find(({ state }) => state === 'leader'), 'one leads');
   return { kind, all, leader, followers: all.filter((candidate) => candidate !== leader) };
 }

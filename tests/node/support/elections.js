@@ -53,16 +53,28 @@ async function until(predicate, what) {
   );
 }
 
-/** Waits until each of them knows all: a leader that knows nobody else may resign and lead again at once. */
+/**
+ * Waits until each lists all of them as they list themselves: a leader that knows no other candidate may resign and lead
+ * again at once. Looking at the members is a use of the leadership, so none of them is idle afterwards.
+ */
 function acquainted(...elections) {
-  const ids = (members) => String(members.map(({ id }) => id).sort());
+  const textOf = (rows) => String(rows.map((row) => `${row?.id} ${row?.candidate}`).sort());
+  const ownRow = (election) => election.members().find(({ id }) => id === election.id);
   return until(
-    () => elections.every((election) => ids(election.members()) === ids(elections)),
+    () => elections.every((it) => textOf(it.members()) === textOf(elections.map(ownRow))),
     () => {
       const known = elections.map((election) => JSON.stringify(election.members()));
       return `all know each other; they know ${known.join(' and ')}`;
     },
   );
+}
+
+/** Starts a member with each of these options, in this order. They are acquainted, and the first leads. */
+async function together(t, first, ...others) {
+  const elections = [await leading(t, first)];
+  for (const options of others) elections.push(await started(t, options));
+  await acquainted(...elections);
+  return elections;
 }
 
 /** The arguments of the next such event. */
@@ -103,6 +115,7 @@ module.exports = {
   open,
   started,
   leading,
+  together,
   until,
   next,
   namesOf,

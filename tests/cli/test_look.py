@@ -7,6 +7,7 @@ import subprocess
 import time
 
 import pytest
+from acquaintance import together
 from private_servers import LIMIT, eventually, free_port
 
 from interrex import Election, Partitions
@@ -24,13 +25,12 @@ def place(redis):
 @pytest.fixture
 def members(redis):
     """One leads, two follows, and three observes."""
-    with (
-        Election("x", url=redis.url, label="one", meta={"zone": "a"}, **LASTING) as one,
-        Election("x", url=redis.url, label="two", **LASTING) as two,
-        Election("x", url=redis.url, label="three", candidate=False, **LASTING) as three,
-    ):
-        eventually(lambda: all(len(member.members()) == 3 for member in (one, two, three)))
-        yield one, two, three
+    with together(
+        Election("x", url=redis.url, label="one", meta={"zone": "a"}, **LASTING),
+        Election("x", url=redis.url, label="two", **LASTING),
+        Election("x", url=redis.url, label="three", candidate=False, **LASTING),
+    ) as everybody:
+        yield everybody
 
 
 def lines(place, *words):

@@ -13,6 +13,7 @@ import uuid
 from collections.abc import Callable, Iterator, Sequence
 
 import pytest
+from acquaintance import together
 from private_servers import (  # noqa: F401 - tests import them from here
     LIMIT,
     EtcdServer,
@@ -255,16 +256,12 @@ def name() -> str:
 @pytest.fixture
 def members(place, name):
     """A leader and two followers that know of each other."""
-    with Election(name, label="first", meta={"number": 1}, **LASTING, **place) as first:
-        eventually(first.is_leader)
-        with (
-            Election(name, label="second", meta={"number": 2}, **LASTING, **place) as second,
-            Election(name, label="third", candidate=False, **LASTING, **place) as third,
-        ):
-            everybody = (first, second, third)
-            look_around(first, second)
-            eventually(lambda: all(len(one.members()) == 3 and one.leader for one in everybody))
-            yield everybody
+    with together(
+        Election(name, label="first", meta={"number": 1}, **LASTING, **place),
+        Election(name, label="second", meta={"number": 2}, **LASTING, **place),
+        Election(name, label="third", candidate=False, **LASTING, **place),
+    ) as everybody:
+        yield everybody
 
 
 @pytest.fixture

@@ -5,6 +5,7 @@ import itertools
 import time
 
 import pytest
+from acquaintance import together_in_tasks
 from conftest import LASTING, LIMIT, POSTGRES_MESSAGE_MAX
 
 from interrex import ElectionTimeout, InterrexError, NotLeaderError, Version, aio
@@ -29,13 +30,11 @@ async def told(events, kind, count=1):
 @pytest.fixture
 async def members(place, name):
     """A leader and a follower that know of each other."""
-    async with aio.Election(name, label="first", meta={"number": 1}, **LASTING, **place) as first:
-        await first.wait_leader(LIMIT)
-        async with aio.Election(name, label="second", **LASTING, **place) as second:
-            await first.set_meta(first.meta)  # and sees at once who is there
-            await until(lambda: all(len(one.members()) == 2 for one in (first, second)))
-            await until(lambda: second.leader)
-            yield first, second
+    async with together_in_tasks(
+        aio.Election(name, label="first", meta={"number": 1}, **LASTING, **place),
+        aio.Election(name, label="second", **LASTING, **place),
+    ) as both:
+        yield both
 
 
 async def test_meta(members, place):

@@ -4,19 +4,17 @@ import threading
 import time
 
 import pytest
-from conftest import LIMIT, eventually, look_around, refused
+from acquaintance import together
+from conftest import LIMIT, eventually, refused
 
 from interrex import Election, ElectionTimeout, InterrexError, NotLeaderError, Version
 
 
 def test_timeouts(own_redis, name):
-    with (
-        Election(name, url=own_redis.url, profile="wide", timeout=30) as first,
-        Election(name, url=own_redis.url, profile="wide", timeout=30) as second,
-    ):
-        eventually(first.is_leader)
-        look_around(first)  # a newcomer is seen by the next poll, which is long in coming
-        eventually(lambda: len(first.members()) == 2)
+    with together(
+        Election(name, url=own_redis.url, profile="wide", timeout=30),
+        Election(name, url=own_redis.url, profile="wide", timeout=30),
+    ) as (first, second):
         first.publish("before")
         own_redis.freeze()
         for call in (

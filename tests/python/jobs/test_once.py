@@ -7,6 +7,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from acquaintance import are_acquainted
 from conftest import LASTING, LIMIT, eventually, refused
 
 from interrex import Election, ElectionTimeout, InterrexError, LeadershipLost, Ran, aio
@@ -41,7 +42,7 @@ def leader(name):
 @pytest.fixture
 def standby(name, leader):
     with Election(name, url="memory:", label="second", **LASTING) as election:
-        eventually(lambda: len(leader.members()) == 2)
+        eventually(lambda: are_acquainted(leader, election))
         yield election
 
 

@@ -6,6 +6,7 @@ import threading
 import time
 
 import pytest
+from acquaintance import together
 from conftest import LASTING, LIMIT, eventually, look_around
 
 from interrex import (
@@ -20,12 +21,11 @@ from interrex import (
 @pytest.fixture
 def pair(url, name):
     """Two members, the first of which leads."""
-    with Election(name, url=url, label="first", drain_limit=60, **LASTING) as first:
-        eventually(first.is_leader)
-        with Election(name, url=url, label="second", **LASTING) as second:
-            look_around(first)
-            eventually(lambda: len(first.members()) == len(second.members()) == 2)
-            yield first, second
+    with together(
+        Election(name, url=url, label="first", drain_limit=60, **LASTING),
+        Election(name, url=url, label="second", **LASTING),
+    ) as both:
+        yield both
 
 
 @pytest.fixture

@@ -10,6 +10,7 @@ from datetime import timedelta
 from unittest.mock import AsyncMock
 
 import pytest
+from acquaintance import together, together_in_tasks
 from conftest import LASTING, LIMIT, eventually, refused
 from partitions.test_partitions_aio import until
 
@@ -32,24 +33,13 @@ def poll_threads():
 
 @pytest.fixture
 def pair(name):
-    with Election(name, **PLACE) as first:
-        eventually(first.is_leader)
-        with Election(name, **PLACE) as second:
-            second.is_leader()
-            eventually(lambda: len(first.members()) == len(second.members()) == 2)
-            yield first, second
+    with together(Election(name, **PLACE), Election(name, **PLACE)) as both:
+        yield both
     eventually(lambda: not poll_threads())
 
 
-@contextlib.asynccontextmanager
-async def task_pair(name):
-    async with aio.Election(name, **PLACE) as first:
-        await first.wait_leader(LIMIT)
-        async with aio.Election(name, **PLACE) as second:
-            second.is_leader()
-            while not len(first.members()) == len(second.members()) == 2:
-                await asyncio.sleep(0.01)
-            yield first, second
+def task_pair(name):
+    return together_in_tasks(aio.Election(name, **PLACE), aio.Election(name, **PLACE))
 
 
 @pytest.mark.parametrize("kind", [Election, aio.Election])

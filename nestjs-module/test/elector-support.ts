@@ -8,7 +8,13 @@ import {
 import { schema } from 'interrex';
 import { DataSource, type DataSourceOptions } from 'typeorm';
 import { type Child, talk } from './processes.js';
-import { type PostgresServer, RecordingLogger, startPostgres, until } from './support.js';
+import {
+  acquainted,
+  type PostgresServer,
+  RecordingLogger,
+  startPostgres,
+  until,
+} from './support.js';
 
 let lock = 0;
 /** A lock that no other test uses. */
@@ -59,6 +65,17 @@ export async function elector(
   const made = await LeaderElectorCore.create(dataSource, config);
   later(() => made.stop());
   return made;
+}
+
+/** Two that are acquainted, of which the first leads. Each stands by until it has looked for the old package. */
+export async function electorPair(
+  dataSource: DataSource,
+  config: LeaderElectorConfig,
+): Promise<[LeaderElectorCore, LeaderElectorCore]> {
+  const first = await leaderOf(await elector(dataSource, config));
+  const second = await elector(dataSource, config);
+  await acquainted(first.election!, second.election!);
+  return [first, second];
 }
 
 /** Resolves when one of them leads, and says which. */

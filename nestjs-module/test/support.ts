@@ -2,7 +2,12 @@
 import { createRequire } from 'node:module';
 import { type ModuleMetadata } from '@nestjs/common';
 import { Test, type TestingModule } from '@nestjs/testing';
-import { LeaderElectionModule, type LeaderElectionOptions } from '@interrex/nestjs';
+import {
+  LeaderElectionModule,
+  LeaderElectionService,
+  type LeaderElectionOptions,
+} from '@interrex/nestjs';
+import type { Election } from 'interrex';
 
 let counter = 0;
 
@@ -53,6 +58,30 @@ export function bootWith(
     ...options,
   } as LeaderElectionOptions<string>);
   return boot({ ...metadata, imports: [forRoot, ...(metadata.imports ?? [])] }, logger);
+}
+
+/**
+ * Waits until each knows the leader, and sees all of them as candidates. A leader that knows no other candidate leads again
+ * after a resignation. Looking at the members is a use of the leadership, so none of them is idle afterwards.
+ */
+export function acquainted(...all: Pick<Election, 'members' | 'leader'>[]): Promise<void> {
+  const seen = () => all.map((it) => it.members().filter(({ candidate }) => candidate).length);
+  return until(
+    () => `each knows the leader and all candidates; they see ${seen().join(', ')}`,
+    () => seen().every((count) => count === all.length) && all.every((it) => it.leader),
+  );
+}
+
+/** Two applications of one election that are acquainted. The first leads. */
+export async function bootPair(
+  first: Parameters<typeof bootWith>,
+  second = first,
+): Promise<[TestingModule, TestingModule]> {
+  const leader = await bootWith(...first);
+  await leader.get(LeaderElectionService).whenLeader();
+  const standby = await bootWith(...second);
+  await acquainted(leader.get(LeaderElectionService), standby.get(LeaderElectionService));
+  return [leader, standby];
 }
 
 /** The message with which the startup fails. */

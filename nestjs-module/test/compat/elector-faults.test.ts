@@ -5,6 +5,7 @@ import type { DataSourceOptions } from 'typeorm';
 import {
   dataSourceOn,
   elector,
+  electorPair,
   elsewhere,
   freshLock,
   leaderOf,
@@ -58,12 +59,7 @@ describe('electors on PostgreSQL', () => {
   it('succeed one that released, and it contends again', async () => {
     const dataSource = await dataSourceOn(server);
     const config = { lockId: freshLock(), leaseDuration: NEVER };
-    const first = await elector(dataSource, config);
-    const second = await elector(dataSource, config);
-    // A row is rewritten at most once per heartbeat, and a leader that sees no candidate does not wait for one.
-    await until('both are candidates', () => {
-      return first.election!.members().filter(({ candidate }) => candidate).length === 2;
-    });
+    const [first, second] = await electorPair(dataSource, config);
     const released = first.release();
     assert.equal(first.amILeader(), false);
     await released;

@@ -8,7 +8,7 @@ import {
   OnLeaderMessage,
 } from '@interrex/nestjs';
 import { InterrexError, type ReceivedMessage } from 'interrex';
-import { bootWith, closeAll, RecordingLogger, until, uniqueName } from '../support.js';
+import { bootPair, bootWith, closeAll, RecordingLogger, until, uniqueName } from '../support.js';
 
 interface Instance {
   zone: string;
@@ -22,18 +22,12 @@ type Options = Parameters<typeof bootWith>[0];
 
 /** Two applications of one election that know each other, the first of them leading. */
 async function pair(options: Options, ...metadata: Parameters<typeof bootWith>[1][]) {
-  const services: Service[] = [];
-  for (const [i, zone] of ['a', 'b'].entries()) {
-    const application = await bootWith({ ...options, meta: { zone } }, metadata[i]);
-    const service: Service = application.get(LeaderElectionService);
-    if (i === 0) await service.whenLeader();
-    services.push(service);
-  }
-  const [leader, follower] = services as [Service, Service];
-  await until(
-    'both know both',
-    () => services.every((it) => it.members().length === 2) && follower.leader !== null,
+  const [first, second] = await bootPair(
+    [{ ...options, meta: { zone: 'a' } }, metadata[0]],
+    [{ ...options, meta: { zone: 'b' } }, metadata[1]],
   );
+  const leader: Service = first.get(LeaderElectionService);
+  const follower: Service = second.get(LeaderElectionService);
   return { leader, follower };
 }
 

@@ -11,7 +11,15 @@ import {
   LeaderElectionService,
 } from '@interrex/nestjs';
 import { Election, InterrexError } from 'interrex';
-import { boot, bootWith, closeAll, RecordingLogger, until, uniqueName } from '../support.js';
+import {
+  boot,
+  bootPair,
+  bootWith,
+  closeAll,
+  RecordingLogger,
+  until,
+  uniqueName,
+} from '../support.js';
 
 @Injectable()
 class Options implements LeaderElectionOptionsFactory {
@@ -55,14 +63,8 @@ describe('LeaderElectionModule', () => {
   });
 
   it('elects one of two applications; resign and transfer hand over', async () => {
-    const name = uniqueName();
-    const first = (await bootWith({ name })).get(LeaderElectionService);
-    await first.whenLeader();
-    const second = (await bootWith({ name })).get(LeaderElectionService);
-    await until(
-      'both know both',
-      () => first.members().length === 2 && second.members().length === 2,
-    );
+    const [one, other] = await bootPair([{ name: uniqueName() }]);
+    const [first, second] = [one.get(LeaderElectionService), other.get(LeaderElectionService)];
     assert.equal(second.isLeader(), false);
     await first.resign();
     assert.equal(first.isLeader(), false);

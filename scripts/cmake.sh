@@ -5,7 +5,8 @@
 configure() {
     local directory=$1 options=("${@:2}")
     if command -v ccache >/dev/null; then
-        options+=(-DCMAKE_{C,CXX}_COMPILER_LAUNCHER=ccache)
+        # The addon's unity files would name its sources by absolute paths, and never be found in the cache elsewhere.
+        options+=(-DCMAKE_{C,CXX}_COMPILER_LAUNCHER=ccache -DCMAKE_UNITY_BUILD_RELOCATABLE=ON)
     fi
     # There are some 150 test programs, and the default linker takes longer for one than the compiler.
     if command -v ld.gold >/dev/null; then

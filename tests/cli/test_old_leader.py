@@ -1,4 +1,4 @@
-"""A leader of 0.6 is refused while it lives. It is imitated by its writes to a real Redis."""
+"""A leader of 0.8 is refused while it lives. It is imitated by its writes to a real Redis."""
 
 import contextlib
 import json
@@ -11,8 +11,8 @@ from interrex import ConfigError, Election, Partitions
 
 from .command import Place
 
-SESSION = "0badc0de9e71d5050badc0de10b51ed6"
-REFUSAL = "old:1 leads with Interrex 0.6 or older"
+SESSION = "0badc0de9e71d5070badc0de10b51ed6"
+REFUSAL = "old:1 leads with Interrex 0.8 or older"
 QUICK = ("--heartbeat", "50ms", "--timeout", "500ms", "--links", "off")
 
 

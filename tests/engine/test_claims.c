@@ -305,6 +305,8 @@ static void other_settings_of_a_dead_leader(void **state)
     assert_int_equal(d->op.takeover, IRX_TAKEOVER_FAST);
 }
 
+enum { REVISION_OF_0_8 = 7, REVISION_OF_0_10 = 8 };
+
 static irx_record held_by_revision(unsigned revision)
 {
     irx_record record = held(id_of(2), 7, 3);
@@ -323,11 +325,11 @@ static const char *events_after_renewal(irx_record record)
     return driver_events(d);
 }
 
-static void a_living_leader_of_0_6_stops_the_newcomer(void **state)
+static void a_living_leader_of_0_8_stops_the_newcomer(void **state)
 {
     (void)state;
     assert_non_null(
-        strstr(events_after_renewal(held_by_revision(IRX__REVISION_DATES)), "error MISMATCH"));
+        strstr(events_after_renewal(held_by_revision(REVISION_OF_0_8)), "error MISMATCH"));
     assert_true(driver_asks(d, IRX_OP_LEAVE));
 }
 
@@ -337,10 +339,10 @@ static void a_living_leader_without_marks_stops_the_newcomer(void **state)
     assert_non_null(strstr(events_after_renewal(held((irx_id){2, 2}, 7, 3)), "error MISMATCH"));
 }
 
-static void a_living_leader_of_0_7_is_followed(void **state)
+static void a_living_leader_of_0_10_is_followed(void **state)
 {
     (void)state;
-    assert_string_equal(events_after_renewal(held_by_revision(IRX__REVISION_OLDEST)), "");
+    assert_string_equal(events_after_renewal(held_by_revision(REVISION_OF_0_10)), "");
 }
 
 static void a_living_leader_of_another_library_is_followed(void **state)
@@ -349,10 +351,10 @@ static void a_living_leader_of_another_library_is_followed(void **state)
     assert_string_equal(events_after_renewal(held(irx__session_foreign((irx_id){2, 2}), 7, 3)), "");
 }
 
-static void a_dead_leader_of_0_6_is_replaced_although_its_record_changes(void **state)
+static void a_dead_leader_of_0_8_is_replaced_although_its_record_changes(void **state)
 {
     (void)state;
-    irx_record record = held_by_revision(IRX__REVISION_DATES);
+    irx_record record = held_by_revision(REVISION_OF_0_8);
     driver_join(d, &record);
     driver_do(d, IRX_IN_HINT);
     record.beat--; /* as from a replica that is behind */
@@ -362,12 +364,12 @@ static void a_dead_leader_of_0_6_is_replaced_although_its_record_changes(void **
     assert_true(driver_asks(d, IRX_OP_CLAIM));
 }
 
-static void under_the_kernel_a_row_shows_that_a_leader_of_0_6_lives(void **state)
+static void under_the_kernel_a_row_shows_that_a_leader_of_0_8_lives(void **state)
 {
     (void)state;
     irx_engine_options options = driver_options();
     options.kernel = true;
-    const irx_record record = held_by_revision(IRX__REVISION_DATES);
+    const irx_record record = held_by_revision(REVISION_OF_0_8);
     for (int has_row = 0; has_row <= 1; has_row++) {
         driver_free(d);
         d = driver_new(&options);
@@ -425,12 +427,12 @@ int main(void)
         TEST(a_newer_format_is_read_only),
         TEST(other_settings_of_a_living_leader),
         TEST(other_settings_of_a_dead_leader),
-        TEST(a_living_leader_of_0_6_stops_the_newcomer),
+        TEST(a_living_leader_of_0_8_stops_the_newcomer),
         TEST(a_living_leader_without_marks_stops_the_newcomer),
-        TEST(a_living_leader_of_0_7_is_followed),
-        TEST(under_the_kernel_a_row_shows_that_a_leader_of_0_6_lives),
+        TEST(a_living_leader_of_0_10_is_followed),
+        TEST(under_the_kernel_a_row_shows_that_a_leader_of_0_8_lives),
         TEST(a_living_leader_of_another_library_is_followed),
-        TEST(a_dead_leader_of_0_6_is_replaced_although_its_record_changes),
+        TEST(a_dead_leader_of_0_8_is_replaced_although_its_record_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -70,18 +70,10 @@ static void lose_both(irx_medium *medium, const char *what)
     }
 }
 
-/* A store of 0.9 answers with its sealed edition only after this flag. */
-static void put_greeting(irx__wire *wire, void *process)
-{
-    bool knows_seals = true;
-    irx__wire_id(wire, process);
-    irx__wire_flag(wire, &knows_seals);
-}
-
 static void greet(irx_medium *medium, channel *at)
 {
     irx__host_send(medium->whole, medium->to, (irx__packet){IRX__WORD_ENTER, at->draw, {0}, 0},
-                   put_greeting, &at->process);
+                   irx__put_id, &at->process);
 }
 
 /* The pauses double up to a heartbeat. Over a slow transport, such as HTTP between busy processes,

@@ -85,7 +85,7 @@ const isForNest = process.env.INIT_CWD === path.join(root, 'nestjs-module');
 if ((isBuilt || isForNest) && process.argv.includes('--unless-built')) process.exit();
 if (process.argv.includes('--if-missing') && require(root).versions.addon) process.exit();
 if (!['linux', 'darwin'].includes(process.platform)) {
-  // Not a failure: the test doubles work without an addon.
+  // Not a failure: an application still compiles and imports without an addon.
   console.error(
     'interrex: nothing was compiled, because source builds need Linux or macOS. ' +
       'For Windows, install the package that `make packages TARGETS=win32-x64` builds on Linux',

@@ -1,6 +1,6 @@
 'use strict';
 // Finds the compiled addon and loads it: where INTERREX_ADDON says, what was built here, in this package, or in that of the
-// platform. It never throws: where none loads, absent/addon.js takes its place, and reports why when an election is made.
+// platform. It never throws: where none loads, absent.js takes its place, and reports why when an election is made.
 
 const fs = require('node:fs');
 const { createRequire } = require('node:module');
@@ -202,5 +202,5 @@ const found = findPackage();
 try {
   module.exports = load(found);
 } catch (error) {
-  module.exports = require('../absent/addon.js').absentAddon(error.message, found?.version);
+  module.exports = require('./absent.js').absentAddon(error.message, found?.version);
 }

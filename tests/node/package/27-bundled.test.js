@@ -18,7 +18,7 @@ const modules = {
   './error-report.js': (module, require) => { ${source('common/error-report.js')} },
   './masking.js': (module, require) => { ${source('common/masking.js')} },
   './thrown.js': (module, require) => { ${source('common/thrown.js')} },
-  '../absent/addon.js': (module, require) => { ${source('absent/addon.js')} },
+  './absent.js': (module, require) => { ${source('native/absent.js')} },
   './platform.js': (module, require) => { ${source('native/platform.js')} },
   './native.js': (module, require) => { ${source('native/native.js')} },
 };

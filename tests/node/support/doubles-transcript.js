@@ -1,5 +1,5 @@
 'use strict';
-// Prints what code under test sees of TestPartitions, and of a TestElection's eligibility. It runs with and without the addon.
+// Prints what code under test sees of TestPartitions, and of a TestElection's eligibility.
 
 const { once } = require('node:events');
 const { TestElection, TestPartitions } = require('interrex/testing');

@@ -17,7 +17,7 @@ from redis import Redis
 from interrex import ConfigError, Election, NotLeaderError, Partitions, aio
 from interrex.bullmq import claim, during, origin, resource_of
 from interrex.fence import FencedError
-from interrex.testing import AioTestElection, AioTestPartitions
+from interrex.testing import AioTestElection, AioTestPartitions, TestElection, TestPartitions
 
 REGISTERS = json.loads((Path(__file__).parents[2] / "queue/registers.json").read_bytes())
 YEARLY = {"pattern": "0 0 1 1 *"}
@@ -234,6 +234,21 @@ async def test_a_test_double_takes_a_mock(make, leader):
     queue.add.assert_awaited_once_with("remind", data={"customer": 7})
     with pytest.raises(ConfigError, match="A mock needs a TestElection or AioTestElection"):
         leader.fence(queue)
+
+
+def test_so_do_the_doubles_for_threads():
+    async def add(election):
+        return await election.fence(queue).add("job", {})
+
+    queue = mock.AsyncMock()
+    with TestElection() as one, TestPartitions(partitions=2) as group:
+        group.assign(0)
+        for standby in (one, group.election(1)):
+            with pytest.raises(NotLeaderError):
+                asyncio.run(add(standby))
+        one.elect()
+        for leader in (one, group.election(0)):
+            assert asyncio.run(add(leader)) is queue.add.return_value
 
 
 async def test_so_does_a_partition_of_a_test_group():

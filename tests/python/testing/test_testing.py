@@ -5,7 +5,7 @@ import threading
 
 import pytest
 
-from interrex import Election, LeadershipLost, NotLeaderError, aio
+from interrex import Election, ElectionTimeout, LeadershipLost, NotLeaderError, aio
 from interrex.testing import AioTestElection, TestElection
 
 
@@ -88,3 +88,8 @@ def test_it_stores_one_meta_after_another_within_the_usual_limit_of_a_unit_test(
         election.set_meta({"step": 1}, timeout=10.0)
         election.set_meta({"step": 2}, timeout=10.0)
         assert [m.meta for m in election.members() if m.label == "me"] == [{"step": 2}]
+
+
+def test_a_tick_of_a_standby_outlasts_its_grace() -> None:
+    with TestElection() as election, pytest.raises(ElectionTimeout):
+        election.run_once("job", 1, id, grace=0.001)

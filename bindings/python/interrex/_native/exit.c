@@ -46,7 +46,7 @@ static bool take_out_if_idle(PyObject *object, irx_election **election)
     return is_idle;
 }
 
-/* close_idle(tuple): a list of whether each is closed. A test election's stand-in always is. */
+/* close_idle(tuple): a list of whether each is closed. A test election's wrapper always is. */
 PyObject *irx__py_close_idle(PyObject *module, PyObject *handles)
 {
     (void)module;

@@ -1,1 +1,0 @@
-"""What test elections run on where the extension module does not load."""

@@ -28,3 +28,22 @@ for output in cjs:bundle.cjs esm:bundle.mjs; do
     claim 'it exports the metrics' grep '^interrex_.*name="bundled"' <(node "${output#*:}")
     claim 'it imports the installed node-cron' grep -E '(require\(|from )"node-cron"' "${output#*:}"
 done
+
+banner=$(grep -oP -- '--banner:js`: `\K[^`]*' "$root/docs/start/install.md")
+mkdir node_modules/@interrex
+ln -s "$root/nestjs-module" node_modules/@interrex/nestjs
+ln -s "$root/node_modules/@nestjs" node_modules/
+cat >nest.js <<'JS'
+import { LeaderElectionModule, LeaderElectionService } from '@interrex/nestjs';
+import { NestFactory } from '@nestjs/core';
+
+const module = LeaderElectionModule.forRoot({ name: 'bundled', url: 'memory:' });
+const app = await NestFactory.createApplicationContext(module, { logger: false });
+await app.get(LeaderElectionService).whenLeader();
+console.log('leads');
+await app.close();
+JS
+claim "esbuild writes a Nest application as an ES module" "$root/tests/package/registry/node_modules/.bin/esbuild" nest.js --bundle \
+    --platform=node --format=esm --outfile=nest.mjs --banner:js="$banner" "${setting[@]}" \
+    --external:{@nestjs/{microservices,websockets,platform-express},class-validator,class-transformer}
+claim "it leads with the manual's banner" grep -x leads <(node nest.mjs)

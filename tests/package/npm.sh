@@ -7,10 +7,10 @@ needs bindings/node/index.js build/Release/interrex.node
 claim 'npm pack' bash -c 'npm pack --silent --pack-destination "$1"' - "$work"
 archive=$(find "$work" -name 'interrex-*.tgz')
 listing=$(tar -tf "$archive")
-for file in bindings/node/index.js bindings/node/index.mjs bindings/node/index.d.ts \
-    bindings/node/index.d.mts bindings/node/interrex.bin bindings/node/election/schema.js bindings/node/compat/node-raft-redis.js \
+for file in bindings/node/index.js bindings/node/index.d.ts \
+    bindings/node/interrex.bin bindings/node/election/schema.js bindings/node/compat/node-raft-redis.js \
     bindings/node/compat/node-raft-redis.mjs bindings/node/compat/node-raft-redis.d.ts \
-    bindings/node/compat/node-raft-redis.d.mts bindings/node/compat/raftq.js bindings/node/fence.mjs bindings/node/fence/http.js core/fence/fence_mysql.sql bindings/node/binding.gyp core/medium/registry.c core/flags.txt core/medium/postgres/sql/schema.sql \
+    bindings/node/compat/node-raft-redis.d.mts bindings/node/compat/raftq.js bindings/node/fence.js bindings/node/fence/http.js core/fence/fence_mysql.sql bindings/node/binding.gyp core/medium/registry.c core/flags.txt core/medium/postgres/sql/schema.sql \
     third_party/libev/ev.c third_party/libev/LICENSE third_party/hiredis/COPYING third_party/llhttp/llhttp.c third_party/yyjson/LICENSE third_party/libyaml/config.h LICENSE THIRD_PARTY.md README.md; do
     claim "the package has $file" grep -qx "package/$file" <<<"$listing"
 done

@@ -1,4 +1,4 @@
-// An application of imported modules, with a library that requires the same package: two copies of it.
+// An application of imported modules, with a library that requires the same package.
 
 import assert from 'node:assert/strict';
 import * as common from '@nestjs/common';
@@ -12,6 +12,6 @@ import library from 'smoke-library';
 const test = globalThis.test ?? globalThis.it ?? (await import('node:test')).test;
 
 test('an application leads with a library of another module system', async () => {
-  assert.notEqual(library.OnElected, nest.OnElected);
+  assert.equal(library.OnElected, nest.OnElected);
   await scenario.leads({ common, testing, nest, interrex, library });
 });

@@ -1,7 +1,7 @@
 /**
  * The names under which the module keeps what it knows: metadata keys and injection tokens. Nothing
  * here may be read by an application; `getElectionToken` is the public way to a token. What a decorator leaves is found
- * by every copy of this package (shared.ts), hence `Symbol.for`.
+ * by every installed copy of this package, hence `Symbol.for`.
  */
 import { asName } from './settings.js';
 

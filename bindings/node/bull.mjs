@@ -1,3 +1,0 @@
-import bull from './bull.js';
-
-export const { feedQueue, claim, during, origin, resourceOf } = bull;

@@ -1,3 +1,0 @@
-import fence from './fence.js';
-
-export const { FencedError, parse, print, refusal, redis, sql, http } = fence;

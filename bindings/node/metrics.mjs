@@ -1,3 +1,0 @@
-import metrics from './metrics.js';
-
-export const { prometheus, openTelemetry } = metrics;

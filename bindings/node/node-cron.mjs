@@ -1,3 +1,0 @@
-import cron from './node-cron.js';
-
-export const { runCoordinator } = cron;

@@ -1,3 +1,0 @@
-import sources from './sources.js';
-
-export const { kurrentStream, outboxSchema, postgresOutbox, redisStream } = sources;

@@ -1,3 +1,0 @@
-import status from './status.js';
-
-export const { statusPage } = status;

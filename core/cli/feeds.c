@@ -230,7 +230,7 @@ static int seek(const listing *l, feed *f)
     if (!irx__written_end(&payload, to)) {
         return CLI_INTERNAL;
     }
-    /* Owners of 0.9 too know a conditional seek by this name. */
+    /* Owners of 0.10 know a conditional seek by this name. */
     const char *name = l->arguments->given[CLI_IF_NEEDED] ? "remedy" : "seek";
     const irx_call call = {.name = name, .data = payload.text, .length = payload.length};
     yyjson_doc *answer = NULL;

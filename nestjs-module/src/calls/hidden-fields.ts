@@ -21,7 +21,7 @@ export function protectedKeys(instance: Fields): string[] {
   return Object.keys(instance).filter((key) => {
     const all = views(key);
     if (isChanged(all, key, instance[key])) return true;
-    // Where a rule throws, 0.9 counts any difference, also between routes or one that JSON does not show.
+    // Where a rule throws, any difference counts, also between routes or one that JSON does not show.
     const isAsSent = () => isDeepStrictEqual(all[0]![key], serialized(instance[key], {}));
     return throws && !(isAsSent() && all.every((view) => isDeepStrictEqual(view, all[0])));
   });

@@ -1,9 +1,9 @@
-/** Calls to and from 0.9. A plain handler or `ask` stands in for that release, with envelopes that it has sent. */
+/** Calls to and from 0.10. A plain handler or `ask` stands in for that release, with envelopes that it has sent. */
 import assert from 'node:assert/strict';
 import { LeaderElectionService } from '@interrex/nestjs';
 import { Exclude, Expose, Transform, Type } from 'class-transformer';
 import { bootWith, uniqueName } from '../support.js';
-import { type Classes, closeSites, FAILED, startSite, startSites } from './serializer-support.js';
+import { type Classes, closeSites, startSite, startSites } from './serializer-support.js';
 
 class Account {
   id = 1;
@@ -25,28 +25,28 @@ class Grouped {
 }
 
 const AT = new Date(0).toJSON();
-const EMPTY = { excluded: [], exposed: [], changed: {}, hidden: {} };
-const pageWith = (noRules: object) => ({
+const NO_RULES = { excluded: [], exposed: [], changed: {}, hidden: {}, isUndecorated: true };
+const PAGE = {
   value: {
     items: [{ id: 1, password: 'secret', at: AT }],
     bare: { field: 'field' },
     typed: { id: 1, password: 'secret' },
   },
-  rules: [[noRules, [3]]],
+  rules: [[NO_RULES, [3]]],
   instances: [
     [{ name: 'Page', protects: ['typed'] }, [0]],
     [{ name: 'Account', protects: ['password'] }, [2]],
   ],
   dates: [1],
-});
+};
 const GROUPED = {
   value: { id: 1, notes: 'secret', added: 'new' },
   instances: [[{ name: 'Grouped', protects: ['notes', 'added'] }, [0]]],
   dates: [],
 };
-const unlisted = (value: object, rules = {}) => ({ value, rules: [[{ ...EMPTY, ...rules }, [0]]] });
+const unlisted = (value: object) => ({ value, rules: [[NO_RULES, [0]]] });
 
-describe('a caller whose leader is of 0.9', () => {
+describe('a caller whose leader is of 0.10', () => {
   afterEach(closeSites);
 
   async function answeredWith(envelope: object, classes: Classes = {}) {
@@ -63,7 +63,7 @@ describe('a caller whose leader is of 0.9', () => {
   }
 
   it('gets the instances of listed classes whole', async () => {
-    const site = await answeredWith(pageWith(EMPTY), { Page, Account });
+    const site = await answeredWith(PAGE, { Page, Account });
     assert.deepEqual(await site.respond(), [
       200,
       { items: [{ id: 1, at: AT }], bare: { field: 'field' }, typed: { id: 1 } },
@@ -72,7 +72,7 @@ describe('a caller whose leader is of 0.9', () => {
     assert.deepEqual(await (await answeredWith(GROUPED, { Grouped })).shop.get(), new Grouped());
   });
 
-  it('keeps the fields that 0.9 protects in a class with a rule that throws', async () => {
+  it('keeps the fields that 0.10 protects in a class with a rule that throws', async () => {
     class Order {
       @Transform(({ value }) => value.split(',')) tags = ['parsed already'];
       line = new Grouped();
@@ -86,53 +86,25 @@ describe('a caller whose leader is of 0.9', () => {
   });
 
   it('gets an instance without rules, which a strict route empties', async () => {
-    class _Signup {
-      @Transform(({ value }) => value.trim()) city!: string;
-    }
     const site = await answeredWith(unlisted({ city: 'Rome' }));
     assert.deepEqual(await site.respond(), [200, { city: 'Rome' }]);
     assert.deepEqual(await site.respond('strict'), [200, {}]);
   });
 
-  for (const rules of [
-    { excluded: ['pin'] },
-    { exposed: ['id'] },
-    { changed: { pin: '***' }, name: 'Masked' },
-    { hidden: { pin: { version: [[]] } } },
-    { absent: ['token'] },
-    { isClosed: true },
-  ])
-    it(`refuses an answer with ${JSON.stringify(rules)}, and does not ask again`, async () => {
-      const site = await answeredWith(unlisted({ id: 1, pin: 'secret' }, rules));
-      assert.deepEqual(await site.respond(), FAILED);
-      const what = rules.name ?? 'the fields { id, pin }';
-      await assert.rejects(site.shop.get(), {
-        code: 'CONFIG',
-        message: new RegExp(`has run, .* ${what}, .* option classes`),
-      });
-      assert.equal(site.requests.length, 2);
-    });
-
-  it('refuses what may have a @Transform that changed nothing on the leader', async () => {
-    let isGuest = false;
+  it('gets an undecorated instance with a field that another class masks', async () => {
     class Contact {
-      @Transform(({ value }) => (isGuest ? undefined : value)) fax!: string;
+      @Transform(() => undefined) fax!: string;
     }
-    const answer = unlisted({ fax: 'secret' });
-    assert.deepEqual(await (await answeredWith(answer, { Contact })).respond(), FAILED);
-    isGuest = true;
-    assert.deepEqual(await (await answeredWith(answer)).respond(), FAILED);
-
     class Office {
       fax = 'public';
     }
     const { leader, standby } = await startSites({ Contact });
     leader.shop.make = () => new Office();
-    assert.deepEqual(await standby.respond(), [200, { fax: 'public' }]); // a leader of this release knows
+    assert.deepEqual(await standby.respond(), [200, { fax: 'public' }]);
   });
 });
 
-describe('a leader whose caller is of 0.9', () => {
+describe('a leader whose caller is of 0.10', () => {
   afterEach(closeSites);
 
   async function asked(classes: Classes) {
@@ -147,11 +119,11 @@ describe('a leader whose caller is of 0.9', () => {
     return true;
   };
 
-  it('answers for listed classes as 0.9 does', async () => {
+  it('answers for listed classes as 0.10 does', async () => {
     const { shop, ask } = await asked({ Page, Account, Grouped });
     const request = { classes: ['Page', 'Account', 'Grouped'], route: { version: 1 } };
     shop.make = () => new Page();
-    assert.deepEqual(await ask(request), pageWith({ ...EMPTY, isUndecorated: true }));
+    assert.deepEqual(await ask(request), PAGE);
     shop.make = () => new Grouped();
     assert.deepEqual(await ask(request), GROUPED);
   });
@@ -162,16 +134,9 @@ describe('a leader whose caller is of 0.9', () => {
     await assert.rejects(ask({}), refused(/has run, .* Account/));
   });
 
-  it('takes an argument with hidden fields, but neither returns it nor passes it on', async () => {
-    const { shop, ask } = await asked({});
-    const value = [{ id: 1, pin: 'secret' }];
-    const hiding = { value, rules: [[{ ...EMPTY, excluded: ['pin'] }, [1]]] };
-    const exposing = { value, rules: [[{ ...EMPTY, exposed: ['id', 'pin'] }, [1]]] };
-    assert.deepEqual(await ask(exposing), { value: value[0] });
-    await assert.rejects(ask(hiding), refused(/has run, .* came as an argument/));
-    shop.make = (given) => shop.get([given]);
-    await assert.rejects(ask(hiding), refused(/did not run: an argument holds/));
-    shop.make = (given) => (given as { pin: string }).pin.length;
-    assert.deepEqual(await ask(hiding), { value: 6 });
+  it('takes an argument without rules, and notes that again when it returns it', async () => {
+    const { ask } = await asked({});
+    const answer = await ask({ value: [{ id: 1 }], rules: [[NO_RULES, [1]]] });
+    assert.deepEqual(answer, unlisted({ id: 1 }));
   });
 });

@@ -25,7 +25,7 @@ function attend(election) {
   tasksOf.set(election, new Tasks(election));
   const open = () => election.jobs().catch(() => {}); // a tick reports the same trouble
   election.on('elected', open);
-  if (election.isLeader()) open();
+  if (election.id !== null && election.isLeader()) open(); // Nest warns of isLeader() before the start
 }
 
 /** A key is `name:time`. Two tasks of one name have the same keys, and both have to run. */

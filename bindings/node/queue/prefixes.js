@@ -71,7 +71,9 @@ class Prefixes {
   #changed = () => {
     // A standby of a large election would have to fetch the member list for this listener.
     this.#election.off('members', this.#changed);
-    if (this.#isGroup || this.#election.isLeader()) this.#election.on('members', this.#changed);
+    // Nest warns of isLeader() before the start.
+    if (this.#isGroup || (this.#election.id !== null && this.#election.isLeader()))
+      this.#election.on('members', this.#changed);
     if (this.#round === 0 && this.#timer) return;
     this.#round = 0;
     this.#schedule();

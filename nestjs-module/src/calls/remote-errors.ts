@@ -39,9 +39,9 @@ const loadRpc = () => microservices().catch(() => undefined);
 const packBody = (body: unknown) =>
   typeof body === 'object' && body !== null ? { toJSON: () => withoutProtected(body) } : body;
 
-/** Adds what the caller needs to rebuild the error. Resolves with whether its own class arrives. */
-export async function packError(error: unknown, classes: Classes): Promise<boolean> {
-  if (typeof error !== 'object' || error === null) return true;
+/** Adds what the caller needs to rebuild the error. */
+export async function packError(error: unknown, classes: Classes): Promise<void> {
+  if (typeof error !== 'object' || error === null) return;
   const chain = [...prototypeChain(Reflect.getPrototypeOf(error))];
   let keepsClass = false;
   const nearest = (among: Classes) => {
@@ -72,7 +72,6 @@ export async function packError(error: unknown, classes: Classes): Promise<boole
   const withheld = !keepsClass && hasRules(error) ? Object.keys(error) : [];
   const blanks = Object.fromEntries(withheld.map((key) => [key, undefined]));
   setDetails(error as Error, { ...blanks, ...details });
-  return keepsClass;
 }
 
 /** Rejects with the method's error if the call failed with one, and otherwise with the call's. */

@@ -16,7 +16,7 @@ export interface RunOnLeaderOptions {
   name?: string;
   /** Milliseconds to wait for the result, a failover included. Default 30,000. */
   timeout?: number;
-  /** True: no warning is logged about a class or a context that cannot travel with the call. */
+  /** @deprecated It has no effect. */
   quiet?: boolean;
   /**
    * The classes of the result, its nested objects and the method's errors, as in `{ User, Address }`. Their instances arrive

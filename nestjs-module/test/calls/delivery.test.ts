@@ -26,8 +26,7 @@ describe('a remote method of a minified class', () => {
 
   async function build(name: string, ...classNames: string[]) {
     const providers = classNames.map((it, at) => finder(it, ['prices', 'users'][at]!));
-    const logger = new RecordingLogger();
-    const app = await bootWith({ name }, { providers }, logger);
+    const app = await bootWith({ name }, { providers });
     const find = () =>
       Promise.all(
         providers.map((it) =>
@@ -37,14 +36,13 @@ describe('a remote method of a minified class', () => {
             .catch(({ code }) => code),
         ),
       );
-    return { find, logger, service: app.get(LeaderElectionService) };
+    return { find, service: app.get(LeaderElectionService) };
   }
 
   it('works within one build, and is refused where the names have moved', async () => {
     const name = uniqueName();
-    const { service, logger } = await build(name, 'a', 'b');
+    const { service } = await build(name, 'a', 'b');
     await service.whenLeader();
-    assert.match(logger.lines[0]!, /'a.find' looks minified.* has taken this name.* option name/);
     assert.deepEqual(await (await build(name, 'a', 'b')).find(), ['prices', 'users']);
     for (const names of [['b', 'c'], ['b', 'a'], ['b']])
       assert.deepEqual(
@@ -80,12 +78,11 @@ describe('a remote method of a minified class', () => {
 
   it('takes three letters for a real name, as a caller and as a leader', async () => {
     const name = uniqueName();
-    const { service, logger } = await build(name, 'Btc', 'Eth');
+    const { service } = await build(name, 'Btc', 'Eth');
     for (const it of ['Api', 'Sms']) service.handle(`${it}.find()`, () => ({ value: it }));
     await service.whenLeader();
     assert.deepEqual(await service.ask('Eth.find()', { value: [] }), { value: 'users' });
     assert.deepEqual(await (await build(name, 'Api', 'Sms')).find(), ['Api', 'Sms']);
-    assert.deepEqual(logger.lines, []);
   });
 
   it("takes three letters for minified if a module's name is as short", async () => {

@@ -113,20 +113,15 @@ describe("a remote method's result", () => {
     }
   }
 
-  it('names a lost class once, and refuses a stream', async () => {
+  it('loses a class that is not listed, and is refused if it is a stream', async () => {
     const { standby, logger } = await instances(Accounts);
-    for (let round = 0; round < 2; round++) {
-      await standby.index();
-      await standby.echo(new Map());
-      await assert.rejects(standby.order());
-      await assert.rejects(standby.file(), /Accounts\.file returned a file or stream/);
-    }
-    assert.equal(logger.lines.length, 2);
-    assert.match(logger.lines[0]!, /Accounts\.index: the result's Map .* Return plain data/);
-    assert.match(logger.lines[1]!, /Accounts\.order: .* @Catch\(OutOfStock\)/);
+    assert.deepEqual([await standby.index(), await standby.echo(new Map())], [{}, {}]);
+    await assert.rejects(standby.order(), (error) => !(error instanceof OutOfStock));
+    await assert.rejects(standby.file(), /Accounts\.file returned a file or stream/);
+    assert.deepEqual(logger.lines, []);
   });
 
-  it("does not depend on the caller's context, which is said once", async () => {
+  it("does not depend on the caller's context", async () => {
     @Injectable()
     class Tenants {
       constructor(@Inject(AsyncLocalStorage) readonly context: AsyncLocalStorage<string>) {}
@@ -135,14 +130,12 @@ describe("a remote method's result", () => {
       }
     }
     const context = new AsyncLocalStorage<string>();
-    const { leader, logger } = await instances(Tenants, {
+    const { leader } = await instances(Tenants, {
       provide: AsyncLocalStorage,
       useValue: context,
     });
     for (const tenant of ['a', 'b'])
       assert.equal(await context.run(tenant, () => leader.current()), undefined);
-    assert.equal(logger.lines.length, 1);
-    assert.match(logger.lines[0]!, /Tenants\.current: the caller's context .* as arguments/);
   });
 });
 

@@ -14,6 +14,7 @@ import {
   OnElected,
 } from '@interrex/nestjs';
 import { type Election, InterrexError } from 'interrex';
+import { runCoordinator } from 'interrex/node-cron';
 import { application, nowhere } from '../processes.js';
 import { boot, bootWith, closeAll, RecordingLogger, tick, until, uniqueName } from '../support.js';
 
@@ -46,26 +47,20 @@ describe('an election begins', () => {
     const logger = new RecordingLogger();
     await bootWith({ name: uniqueName() }, { providers: [Schedules] }, logger);
     assert.equal(logger.lines.length, 1);
-    assert.match(
-      logger.lines[0]!,
-      /Schedules.onApplicationBootstrap calls isLeader\(\).*@OnElected/,
-    );
+    assert.match(logger.lines[0]!, /isLeader\(\) was called during startup.*@OnElected/);
   });
 
-  it('without a word about a timer that asks during the boot', async () => {
+  it("without a word about the package's own questions during the boot", async () => {
     @Injectable()
-    class Ticking {
+    class Schedules {
       constructor(@Inject(LeaderElectionService) readonly service: LeaderElectionService) {}
 
-      async onModuleInit() {
-        const leads = await new Promise((resolve) => {
-          setTimeout(() => void tick().then(() => resolve(this.service.isLeader())));
-        });
-        assert.equal(leads, false);
+      onModuleInit() {
+        runCoordinator(this.service.election);
       }
     }
     const logger = new RecordingLogger();
-    await bootWith({ name: uniqueName() }, { providers: [Ticking] }, logger);
+    await bootWith({ name: uniqueName() }, { providers: [Schedules] }, logger);
     assert.deepEqual(logger.lines, []);
   });
 

@@ -4,28 +4,12 @@ const assert = require('node:assert/strict');
 
 const ACCOUNTS = ['GET /routes/above', 'GET /routes/below', 'GET /routes/nested/tenant-0'];
 
-const LOST_CLASS = /Routes\.filtered.*OutOfStock arrives without its class/;
-const LOST_CONTEXT = /Routes\.context.*the caller's context/;
 const REFUSED_CLASS = /Routes\.unlisted has run.*an instance of Account/;
 const REFUSED_FILE = /Routes\.file.*returned a file or stream/;
 
-async function assertWarnsOnce(site, route, warning) {
-  const standby = await site.standby();
-  await site.request(route, standby);
-  await site.request(route, standby);
-  assert.equal(Math.max(...site.serving.map((replica) => replica.lines(warning).length)), 1);
-}
-
 exports.clients = [(site, id) => site.request(ACCOUNTS[id % ACCOUNTS.length])];
 
-exports.logged = [
-  LOST_CLASS,
-  REFUSED_CLASS,
-  REFUSED_FILE,
-  /the caller's context/,
-  /ExceptionsHandler.*out of stock/,
-  /TIMEOUT: the call "Routes\.slow/,
-];
+exports.logged = [REFUSED_CLASS, REFUSED_FILE, /TIMEOUT: the call "Routes\.slow/];
 
 exports.running = {
   async 'the leader answers for every replica, without the excluded field'(site) {
@@ -44,12 +28,6 @@ exports.running = {
       await replica.until(() => replica.lines(REFUSED_CLASS).length, 'it logs the cause');
     }
   },
-
-  "the loss of an error's class is logged once": (site) =>
-    assertWarnsOnce(site, 'GET /routes/filtered', LOST_CLASS),
-
-  "the loss of the request's context is logged once": (site) =>
-    assertWarnsOnce(site, 'GET /routes/context', LOST_CONTEXT),
 
   async 'a file is refused instead of being sent as JSON'(site) {
     const standby = await site.standby();

@@ -1,18 +1,8 @@
-// Remote routes that rely on what JSON does not carry: classes, streams and the request's context.
-import {
-  type ArgumentsHost,
-  Catch,
-  Controller,
-  Get,
-  Module,
-  Param,
-  StreamableFile,
-  UseFilters,
-} from '@nestjs/common';
+// Remote routes that rely on what JSON does not carry: classes and streams.
+import { Controller, Get, Module, Param, StreamableFile } from '@nestjs/common';
 import { RunOnLeader, RunOnOwner } from '@interrex/nestjs';
 import { Exclude } from 'class-transformer';
 import { current } from 'interrex';
-import { ClsService } from 'nestjs-cls';
 import { Traceable } from 'nestjs-otel';
 import { replica } from '../journal.js';
 import { until } from '../waiting.js';
@@ -22,21 +12,9 @@ class Account {
   @Exclude() password = 'made-up';
 }
 
-class OutOfStock extends Error {}
-
-@Catch(OutOfStock)
-class OutOfStockFilter {
-  catch(_: OutOfStock, host: ArgumentsHost) {
-    host.switchToHttp().getResponse().status(422).send('out of stock');
-  }
-}
-
 @Controller('routes')
-@UseFilters(OutOfStockFilter)
 @Traceable()
 class Routes {
-  constructor(private readonly cls: ClsService) {}
-
   @RunOnLeader({ classes: { Account } })
   @Get('above')
   async above() {
@@ -61,22 +39,10 @@ class Routes {
     return new Account();
   }
 
-  @Get('filtered')
-  @RunOnLeader()
-  async filtered() {
-    throw new OutOfStock('out of stock');
-  }
-
   @Get('file')
   @RunOnLeader()
   async file() {
     return new StreamableFile(Buffer.from('a,b'));
-  }
-
-  @Get('context')
-  @RunOnLeader()
-  async context() {
-    return this.cls.get('tenant');
   }
 
   @Get('slow')

@@ -8,7 +8,6 @@ stay frozen.
 
 from __future__ import annotations
 
-import pathlib
 import signal
 import time
 from collections.abc import Callable
@@ -44,8 +43,8 @@ QUICK = (Size(1024, 16, 4, 2, (1, 8)), Size(102, 2, 2, 1))
 class Owner(Member):
     """bench/node/partitions.js."""
 
-    def __init__(self, url: str, partitions: int, bench: pathlib.Path = BENCH) -> None:
-        super().__init__(["node", str(bench / "node/partitions.js"), url, str(partitions)])
+    def __init__(self, url: str, partitions: int) -> None:
+        super().__init__(["node", str(BENCH / "node/partitions.js"), url, str(partitions)])
         self.starting_ns = 0
         self.assignments = 0
 
@@ -65,9 +64,9 @@ class Change:
 
 
 class Group:
-    def __init__(self, server: Redis, size: Size, bench: pathlib.Path = BENCH) -> None:
+    def __init__(self, server: Redis, size: Size) -> None:
         self.server, self.size = server, size
-        self.cluster = Cluster(lambda: Owner(server.url, size.partitions, bench))
+        self.cluster = Cluster(lambda: Owner(server.url, size.partitions))
 
     @property
     def owners(self) -> list[Owner]:

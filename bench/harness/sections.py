@@ -17,8 +17,6 @@ PACKAGES = (
     *("bench/peers/install", "nest-leader-election", "bonkboykz-nestjs-leader-election"),
     "safe-redis-leader",
 )
-RELEASE = ("bench/build-release",)
-ADDON = ("bench/build-addon", "532043b")
 VALGRIND = ("scripts/bootstrap.sh", "valgrind")
 
 
@@ -76,8 +74,6 @@ OTHERS = (
     Section("scale", "harness.load:scale"),
     Section("etcd-load", "harness.etcd:run"),
     Section("kubernetes-scale", "harness.kubernetes:run_scale", setup=KUBERNETES),
-    Section("release-cost", "harness.release_cost:run", setup=(RELEASE,)),
-    Section("partitions-cost", "harness.partitions_cost:run", setup=(ADDON,)),
     Section("wear", "harness.postgres_load:wears"),
     Section("serverless", "harness.serverless:run", setup=(RAFT, VALGRIND)),
     Section("rolling", "harness.rolling:run"),

@@ -24,14 +24,14 @@ describe('import and require', () => {
 });
 
 describe('a bundle of ES modules without require', () => {
-  it('fails the boot, instead of taking class-transformer for missing', async () => {
+  it('fails the boot, instead of taking class-transformer for missing', () => {
     const file = require.resolve('../../dist/cjs/calls/transformer.js');
     const bundled = (name: string): unknown => {
       if (name.startsWith('class-transformer')) throw new ReferenceError('require is not defined');
       return createRequire(file)(name);
     };
-    const loaded = {} as { loadTransformer(): Promise<void> };
+    const loaded = {} as { loadTransformer(): void };
     compileFunction(readFileSync(file, 'utf8'), ['exports', 'require'])(loaded, bundled);
-    await assert.rejects(loaded.loadTransformer(), { code: 'CONFIG', message: /createRequire/ });
+    assert.throws(() => loaded.loadTransformer(), { code: 'CONFIG', message: /createRequire/ });
   });
 });

@@ -32,7 +32,12 @@ git mv old.sh renamed.sh
 echo '/* edited */' >>old.c
 echo '#include "old.c" // NOLINT(bugprone-suspicious-include)' >good.c
 printf '#!/bin/sh\nls\n' >good.sh
-echo "require('./old.js');" >good.js
+cat >good.js <<'JS'
+require('./old.js');
+// Node.js 26 has all of these.
+exports.recent = [Promise.withResolvers(), Promise.try(() => 1), new Set().union(new Set()), [1].values().take(1)];
+exports.latest = [Error.isError(1), new Map().getOrInsert(1, 2), Temporal.Now.instant(), new DisposableStack()];
+JS
 echo 'import old' >good.py
 bad tests/untyped
 rm tests/untyped.{c,sh}

@@ -112,7 +112,7 @@ def stop_everything(trial: Trial):
     stop_all()
     yield from until_ended(trial, "stop")
     trial.stopped.set()
-    yield from until_ended(trial, "")
+    yield from until_ended(trial, "", trial.stop_dropped_leaders)
 
 
 def whole_trial(trial: Trial, seconds: float):

@@ -24,6 +24,7 @@ class Call:
     def __init__(self, trial, name: str, operation) -> None:
         self.name = name
         self.arguments = trial.arguments()
+        self.leadership = None  # on which it is made
         self._operation = operation
         self._open = trial.open_calls
         self._open.add(self)
@@ -110,6 +111,15 @@ class Trial:
     def stop(self, owner) -> None:
         self.binding.launch(self._call("stop", lambda _: owner.stop()), inline=False)
 
+    def stop_dropped_leaders(self) -> None:
+        """A loop or a leadership keeps a dropped election going, so `draining` rightly waits on."""
+        known = [owner._wait for owner in self.all_owners()]
+        for call in self.open_calls.copy():
+            wait = call.leadership and call.leadership._wait
+            is_dropped = wait and wait not in known and wait.life.group_name is None
+            if is_dropped and not call.leadership.draining:
+                wait.ask_to_stop()
+
     def forget(self) -> None:
         for kept in (self.elections, self.groups, self.leaderships, self.removers):
             kept.clear()
@@ -139,7 +149,10 @@ class Trial:
     def _call_on(self, target, table) -> Call:
         name, operation = operations.choose(table, self._random)
         name = f"{type(target).__name__}.{name}"
-        return self._call(name, functools.partial(operation, self, target))
+        call = self._call(name, functools.partial(operation, self, target))
+        if table is operations.LEADERSHIP:
+            call.leadership = target
+        return call
 
     def _creation(self, kept: list, make) -> Call:
         def create(a):

@@ -28,6 +28,10 @@ class Job:
     def log(self) -> pathlib.Path:
         return LOGS / f"{self.name}.log"
 
+    @functools.cached_property
+    def kind(self) -> str:
+        return next((it for it in ("computes", "alone", "busy") if it in self.marks), "waits")
+
     @property
     def may_run_again(self) -> bool:
         return self.first_failure is None and not self.marks & {"computes", "once"}

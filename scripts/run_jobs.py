@@ -14,40 +14,61 @@ import signal
 import sys
 import textwrap
 import time
+from collections.abc import Iterator
 
 from count import reported
-from cpu_pressure import CpuPressure
+from cpu_pressure import CORES, CpuPressure
 from job_plan import Job, read_plan, with_needs
 from job_results import JobResults
 
-CORES = len(os.sched_getaffinity(0))
-TICK = 0.05  # seconds
+TICK = 0.1  # seconds
 SETTLE = 0.25  # seconds until the pressure shows a job that has started
-CROWDED = 0.8  # the pressure from which no more tests start
 # Where Linux shares the cores among sessions first, `nice` alone counts only within the session.
 LOW_PRIORITY = ["sh", "-c", '(echo 10 >/proc/self/autogroup) 2>&-; exec nice -n 10 "$@"', "-"]
 
 
-def has_room(job: Job, running: list[Job], pressure: float) -> bool:
-    if any(each.first_failure is not None for each in (job, *running)):
-        return not running
-    alike = [it for it in running if ("computes" in it.marks) == ("computes" in job.marks)]
-    if "computes" in job.marks:
-        return sum(CORES if "parallel" in other.marks else 1 for other in alike) < CORES
-    if any("alone" in each.marks for each in (job, *alike)):
-        return not alike
-    if any(time.monotonic() - other.began < SETTLE for other in alike):
-        return False
-    busy = sum("busy" in other.marks for other in alike)
-    if "busy" in job.marks:
-        return busy == 0 or (busy < CORES and (pressure < CROWDED or busy == len(alike)))
-    return len(alike) - busy < 3 * CORES or (len(alike) < 10 * CORES and pressure < CROWDED)
+def next_to_compute(ready: Iterator[Job], running: list[Job]) -> Job | None:
+    taken = sum(CORES if "parallel" in job.marks else 1 for job in running)
+    return next(ready, None) if taken < CORES else None
+
+
+def next_in_real_time(ready: Iterator[Job], running: list[Job], has_time: bool) -> Job | None:
+    if any("alone" in job.marks or time.monotonic() - job.began < SETTLE for job in running):
+        return None
+    busy = sum("busy" in job.marks for job in running)
+    waiting = len(running) - busy
+    has_room = {
+        "alone": not running,
+        "busy": busy == 0 or (busy < CORES and (has_time or waiting == 0)),
+        "waits": waiting < 2 * CORES or (waiting < 12 * CORES and has_time),
+    }
+    if not any(has_room.values()):
+        return None
+    return next((job for job in ready if has_room[job.kind]), None)
+
+
+def next_jobs(waiting: list[Job], running: list[Job], has_time: bool) -> list[Job]:
+    def ready(*kinds: str) -> Iterator[Job]:
+        return (it for it in waiting if it.kind in kinds and all(n.passed for n in it.needs))
+
+    if any(job.first_failure is not None for job in running):
+        return []
+    # Those that run alone come first, while there is enough to compute beside them.
+    is_held = bool(running) and any(
+        job.kind == "alone" and all(n.passed is not False for n in job.needs) for job in waiting[:1]
+    )
+    timed = ready("alone") if is_held else ready("alone", "busy", "waits")
+    chosen = (
+        next_to_compute(ready("computes"), [it for it in running if it.kind == "computes"]),
+        next_in_real_time(timed, [it for it in running if it.kind != "computes"], has_time),
+    )
+    return [job for job in chosen if job]
 
 
 def start(job: Job) -> int:
     job.log.parent.mkdir(parents=True, exist_ok=True)
     job.began = time.monotonic()
-    priority = LOW_PRIORITY if "computes" in job.marks else []
+    priority = LOW_PRIORITY if job.kind == "computes" else []
     with job.log.open("w") as log, open(os.devnull) as nothing:
         files = enumerate((nothing, log, log))
         # Linux shares the cores among sessions first, so a job with many busy threads delays the
@@ -92,20 +113,15 @@ def run(jobs: list[Job], running: dict[int, Job]) -> None:
             took, cpu = time.monotonic() - job.began, usage.ru_utime + usage.ru_stime
             verdict = "ok" if job.passed else "not ok"
             print(f"{verdict} - {job.name} ({took:.1f} s, {cpu:.1f} s of CPU)", flush=True)
-        ready = [job for job in waiting if all(other.passed for other in job.needs)]
-        if not ready and not running:
+        for job in next_jobs(waiting, list(running.values()), pressure.has_time()):
+            waiting.remove(job)
+            running[start(job)] = job
+        if not running:
             if not (again := to_run_again(jobs)):
                 return
             print(f"again, alone: {again.name}", flush=True)
             again.first_failure = again.log.read_text(errors="replace")
             running[start(again)] = again
-        if running and any("alone" in job.marks for job in waiting):
-            # These come first, while there is enough to compute beside them.
-            ready = [job for job in ready if job.marks & {"alone", "computes"}]
-        others, share = list(running.values()), pressure.share()
-        if chosen := next((job for job in ready if has_room(job, others, share)), None):
-            waiting.remove(chosen)
-            running[start(chosen)] = chosen
 
 
 def print_flaky(jobs: list[Job]) -> None:

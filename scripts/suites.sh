@@ -118,10 +118,10 @@ pytest_files() {
         job=$job_prefix${file#tests/} options=(-pno:{xdist,xdist.looponfail})
         [[ $file != tests/recipes/* ]] || options+=(-rfEP) # trials print their figures
         case $file in # their cases wait for leases and schedules
-        */test_production.py) options=(-n 7 --maxschedchunk 1) ;;
+        */test_production.py) options=(-n 5 --maxschedchunk 1) ;;
         */test_blue_green.py) options=(-n 3) ;;
         */test_producer_guide.py) options=(-n 3 --maxschedchunk 1) ;;
-        */test_managed_failover.py) options=(-n 8 --maxschedchunk 1 -rfEP) ;;
+        */test_managed_failover.py) options=(-n 4 --maxschedchunk 1 -rfEP) ;;
         */test_beside_plain.py) options=(-n 3 --maxschedchunk 1 -rfEP) ;;
         esac
         waits "$job" "${offline[@]}" pytest -q --durations=3 -pno:{cacheprovider,anyio} "${options[@]}" "$file"

@@ -58,6 +58,9 @@ if [ "$(df --output=avail /dev/shm | tail -n 1)" -gt 2000000 ]; then export INTE
 # Many images set this. Python then writes a line in pieces, which a kill or another writer can separate.
 unset PYTHONUNBUFFERED
 
+# Most Node.js processes load the same libraries, and this spares them a quarter of that time.
+export NODE_COMPILE_CACHE=$root/build/node-compile-cache
+
 # The tests start hundreds of PostgreSQL servers, which run as nobody if we are root.
 export INTERREX_TEST_INITDB=$clusters/cached-initdb.sh
 install -m 644 tests/support/cached-initdb.sh "$clusters"

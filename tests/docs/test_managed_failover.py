@@ -217,6 +217,7 @@ class Shop(Deployment):
 
 @each_sequence
 @pytest.mark.parametrize("section", OWN_JOBS)
+@pytest.mark.share("Node.js-readonly-first", "FastAPI-readonly-first")
 def test_a_block_and_its_workers_resume(section, kinds, managed, tmp_path):
     with Shop(section, managed, tmp_path, OWN_ADDS[section]) as shop:
         shop.add_worker("node-worker", node_worker("invoices"))
@@ -233,7 +234,8 @@ def test_a_block_and_its_workers_resume(section, kinds, managed, tmp_path):
 
 
 @each_sequence
-@pytest.mark.parametrize("section", OWN_JOBS if IN_FULL else ["Node.js", "FastAPI"])
+@pytest.mark.parametrize("section", OWN_JOBS)
+@pytest.mark.share("Node.js-readonly-first")
 def test_a_feed_resumes_without_the_settings(section, kinds, managed, tmp_path):
     settings, default = (NODE_SETTINGS, "")
     if section == "FastAPI":
@@ -248,6 +250,7 @@ def test_a_feed_resumes_without_the_settings(section, kinds, managed, tmp_path):
 @each_sequence
 # A busy worker first notices a failover when it acknowledges a task, and an idle one when it polls.
 @pytest.mark.parametrize("task_seconds", [0.1, 1], ids=["idle", "busy"])
+@pytest.mark.share("busy-readonly-first")
 def test_celery_resumes(task_seconds, kinds, managed, tmp_path):
     edits = LINKS_OFF["Celery"] | {
         "sleep(0.1)": f"sleep({task_seconds})",

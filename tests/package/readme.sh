@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The README's way in, with its commands as printed: `make add` in a fresh clone, for a new Nest application and a new uv project.
-# Then the manual's separate steps. It runs without root, in a path with a space, and without the programs that macOS lacks.
+# INTERREX_TESTS=all optimizes that build, and adds the manual's separate steps. It runs without root, in a path with a space,
+# and without the programs that macOS lacks.
 # shellcheck disable=SC2016,SC2317 # claim calls the functions, and the user's shell expands the commands
 # shellcheck source=lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -49,7 +50,7 @@ claim 'nest new, with its default answers' user . \
     "npx --yes -p $(pinned @nestjs/cli) -p $(pinned @nestjs/schematics) nest new shop --no-interactive --skip-install"
 # npm keeps the locked versions of what the project needs, and drops the other packages.
 claim 'npm install, in the new application' user shop 'cp ../interrex/tests/application/package-lock.json .; npm install; git init --quiet'
-claim 'make add' user interrex "$(printed 'make add')"
+claim 'make add' user interrex "$(share 'CFLAGS=-O0 CXXFLAGS=-O0' '') $(printed 'make add')"
 [ "$failed" = 0 ] || exit
 cp "$work/said" "$work/output"
 claim 'it shows its progress' grep -q 'Interrex 60%' "$work/output"
@@ -124,10 +125,22 @@ claim 'no tick ran twice' user shop '! grep -h "^sending invoices" ./*.log | sor
 claim 'they connect only to this machine' user shop 'test -s connections; ! grep -v ^127.0.0.1: connections'
 claim "the README's Node.js program leads" user shop 'cp ../lead.js .; node lead.js | grep "leading, term"'
 
+claim 'a clone of the application, away from the checkout' user shop \
+    'git add package.json package-lock.json lead.js vendor; git -c user.name=test -c user.email=test@localhost commit -m test; git clone . ../far/shop'
+claim 'installs with a cold cache and no compiler, and leads' user far/shop \
+    'CC=false CXX=false npm ci --omit=dev --cache ../cache; node lead.js | grep "leading, term"'
+
+# The constructor loads OpenSSL or libpq, and throws if it cannot.
+for url in "rediss://127.0.0.1:$port" "postgres://127.0.0.1:$port/none"; do
+    claim "${url%%:*}:// is built in" user shop "node -e 'new (require(\"interrex\").Election)({ name: \"a\", url: \"$url\" })'"
+done
+
 claim 'uv init' user . 'uv init billing; cp billing.py billing/'
 claim 'make add, for that project' user interrex "CFLAGS=-O0 $(printed 'make add' | sed s/shop/billing/)"
 claim 'its job runs once on three instances' user billing \
     "PYTHONUNBUFFERED=1 ../interrex/tests/ports/three-instances.sh $(inline 'uv run')"
+
+[ "${INTERREX_TESTS:-}" = all ] || exit
 
 claim 'make packages' user interrex 'make packages'
 cp "$work/said" "$work/output"
@@ -143,13 +156,3 @@ claim 'the commands that make packages ends with work too' user shop \
     ". ../reports/venv/bin/activate; export CFLAGS=-O0; $(grep -E '^  (mkdir|npm|printf|pip) ' "$work/output" || echo false)"
 claim 'so does the wheel' user reports \
     "$activate; $(grep -m 1 -oP '`\Kpip install --no-index[^`]*' docs/reference/packages.md) --force-reinstall; python lead.py | grep 'leading, term'"
-
-claim 'a clone of the application, away from the checkout' user shop \
-    'git add package.json package-lock.json lead.js vendor; git -c user.name=test -c user.email=test@localhost commit -m test; git clone . ../far/shop'
-claim 'installs with a cold cache and no compiler, and leads' user far/shop \
-    'CC=false CXX=false npm ci --omit=dev --cache ../cache; node lead.js | grep "leading, term"'
-
-# The constructor loads OpenSSL or libpq, and throws if it cannot.
-for url in "rediss://127.0.0.1:$port" "postgres://127.0.0.1:$port/none"; do
-    claim "${url%%:*}:// is built in" user shop "node -e 'new (require(\"interrex\").Election)({ name: \"a\", url: \"$url\" })'"
-done

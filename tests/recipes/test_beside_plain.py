@@ -7,6 +7,7 @@ import collections
 import contextlib
 import itertools
 import json
+import os
 import pathlib
 import statistics
 import subprocess
@@ -19,6 +20,9 @@ from private_servers import PostgresServer, RedisServer, eventually
 MEMBER = pathlib.Path(__file__).with_name("beside_plain_member.py")
 HOSTS = {"plain": "plain", "a": "ours", "b": "ours", "c": "ours"}
 PATIENCE = 90
+CASES = [("celery", "oldest"), ("django", "newest"), ("apscheduler", "newest")]
+if os.environ.get("INTERREX_TESTS") == "all":
+    CASES += [("celery", "newest"), ("django", "oldest"), ("apscheduler", "oldest")]
 RELEASES = [
     {"kept": 4, "removed": 8, "disabled": 8, "moved": 2},
     {"kept": 4, "removed": 8, "disabled": 8, "moved": 2, "added": 4},
@@ -87,8 +91,7 @@ def gaps(times):
 
 
 @pytest.mark.timeout(900)
-@pytest.mark.parametrize("successor", ["oldest", "newest"])
-@pytest.mark.parametrize("framework", ["celery", "django", "apscheduler"])
+@pytest.mark.parametrize(("framework", "successor"), CASES)
 def test_the_effects_are_equal(framework, successor, tmp_path):
     with contextlib.ExitStack() as stack:
         site = Site(tmp_path, stack, framework=framework, successor=successor)

@@ -62,6 +62,7 @@ install_debian() ( # install_debian PACKAGE...
     mkdir -p "$clusters"
     echo 'create_main_cluster = false' >"$clusters/interrex.conf"
     [ -n "$(find .toolchain/apt.log -mmin -30 2>/dev/null)" ] || apt-get update -qq
+    DEBIAN_FRONTEND=noninteractive dpkg --configure -a >/dev/null 2>&1 || true # after an interrupted installation
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
         -o DPkg::Lock::Timeout=600 -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-unsafe-io "${missing[@]}" >.toolchain/apt.log 2>&1 ||
         { tail -n 20 .toolchain/apt.log >&2; mv .toolchain/apt{,-failed}.log; exit 1; }

@@ -8,7 +8,7 @@ cp core/flags.txt "$work/tree/core"
 cp .github/workflows/ci.yml "$work/tree/.github/workflows"
 ln -s "$root"/{.toolchain,node_modules} "$work/tree"
 cd "$work/tree" || exit 1
-export MYPY_CACHE_DIR=$work/mypy
+export MYPY_CACHE_DIR=$work/mypy XDG_CACHE_HOME=$work/cache
 
 bad() { # bad STEM: a faulty file in each language. The text differs by name, lest git take it for a renamed one.
     local name=${1//[^a-z]/}
@@ -43,6 +43,7 @@ bad tests/untyped
 rm tests/untyped.{c,sh}
 claim 'good files, untyped tests, and old files that are edited, renamed or imported pass' scripts/lint-new.sh
 
+echo 'int good(int a) { return a == a; }' >>good.c
 bad committed
 commit tree
 bad 'not tracked'
@@ -58,7 +59,7 @@ finds() { # finds CHECK COMPLAINT FILE...
         claim "$1 names $file" grep -E "${file}[:(].*$2" "$work/refused"
     done
 }
-finds clang-tidy misc-redundant-expression committed.c 'not tracked.c' tests/test.c tests/header.h
+finds clang-tidy misc-redundant-expression good.c committed.c 'not tracked.c' tests/test.c tests/header.h
 finds shellcheck SC2164 committed.sh 'not tracked.sh' tests/run
 finds tsc TS7006 committed.js 'not tracked.js'
 finds mypy no-untyped-def committed.py 'not tracked.py'

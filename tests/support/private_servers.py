@@ -28,10 +28,12 @@ def _text_of(look: Callable[[], object]) -> str:
 
 
 def eventually(look: Callable[[], object], within: float = LIMIT) -> None:
-    deadline = time.monotonic() + within
+    """Looks less often as the wait gets longer, since some looks start a process."""
+    began = time.monotonic()
     while not look():
-        assert time.monotonic() < deadline, f"it did not happen: {_text_of(look)}"
-        time.sleep(0.005)
+        waited = time.monotonic() - began
+        assert waited < within, f"it did not happen: {_text_of(look)}"
+        time.sleep(min(max(waited / 20, 0.005), 0.1))
 
 
 def suspend(process: subprocess.Popen) -> None:

@@ -44,7 +44,10 @@ async function leading(t, options) {
 
 /** `what` may be a function: it is asked when it did not happen. */
 async function until(predicate, what) {
-  for (const end = Date.now() + LIMIT_MS; Date.now() < end; await sleep(5)) {
+  const began = Date.now();
+  // It looks less often as the wait gets longer, since some looks start a process.
+  const pause = () => sleep(Math.min(Math.max((Date.now() - began) / 20, 5), 100));
+  for (; Date.now() < began + LIMIT_MS; await pause()) {
     const value = await predicate();
     if (value) return value;
   }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The suites of scripts/test.sh, which defines the verbs that they are written in. CI runs every file of
-# its suites, and INTERREX_TESTS=all adds only seeds, versions and faults. tests/tooling/test_what_runs_where.py checks that.
+# its suites, and INTERREX_TESTS=all adds only seeds, versions, backends and faults. tests/tooling/test_what_runs_where.py checks that.
 
 # The limit only ends a hang. In full, the simulation of groups under ASan takes half an hour of a core.
 limited=(timeout --verbose --kill-after 10 "$(share 900 7200)")
@@ -19,7 +19,7 @@ never_again+='|/test_value_history|^recipes/(faults|test_(call_faults|mqtt_gatew
 
 languages() {
     local suite
-    for suite in c node python cli nest docs tooling; do "suite_$suite"; done
+    for suite in c cli python node nest docs tooling; do "suite_$suite"; done
 }
 
 # A selection takes some jobs from several suites.
@@ -63,12 +63,8 @@ selection_feature() {
 }
 
 suite_lint() {
-    local sources
-    mapfile -t sources < <(find core bindings tests bench examples -name node_modules -prune -o \
-        \( -name '*.c' -o -name '*.h' -o -name '*.cc' \) -print)
-    computes lint/clang-format clang-format --dry-run -Werror "${sources[@]}"
-    computes lint/eslint eslint .
-    computes lint/prettier prettier --log-level warn --check .
+    local linter
+    for linter in clang-format eslint prettier; do computes "lint/$linter" scripts/lint-files.sh "$linter"; done
     computes lint/ruff-check ruff check --quiet .
     computes lint/ruff-format ruff format --check --quiet .
     computes lint/examples scripts/format_examples.py --check
@@ -79,7 +75,7 @@ suite_lint() {
 
 suite_c() {
     prepare scripts/build.sh
-    c_tests '' build "${c_left_out:-^$}" "$(share "INTERREX_SEEDS=${INTERREX_SEEDS:-60}" env)" "${limited[@]}"
+    c_tests '' build "${c_left_out:-^$}" "$(share "INTERREX_SEEDS=${INTERREX_SEEDS:-30}" env)" "${limited[@]}"
 }
 
 # Two suites need these packages, and two installations at once would collide.
@@ -110,7 +106,7 @@ suite_types() {
     computes types/mypy mypy --strict bindings/python/interrex
 }
 
-# Loading the plugins that these tests do not use would take a quarter of pytest's start-up time. The short files of a folder share
+# Loading the plugins that these tests do not use would take a quarter of pytest's start-up time. The files of a folder share
 # that time, and their servers.
 pytest_files() {
     local file job options
@@ -125,7 +121,7 @@ pytest_files() {
         */test_beside_plain.py) options=(-n 3 --maxschedchunk 1 -rfEP) ;;
         esac
         waits "$job" "${offline[@]}" pytest -q --durations=3 -pno:{cacheprovider,anyio} "${options[@]}" "$file"
-        [[ $file != tests/@(python|cli)/* || ${file#tests/} =~ $long_tests ]] || group "$job" "${job%/*}/shared"
+        [[ $file != tests/@(python|cli)/* ]] || group "$job" "${job%/*}/shared"
         [[ $file != */frameworks/test_servers.py ]] || alone "$job" # three servers boot at once
         [[ $file != */jobs/test_job_effects.py ]] || alone "$job" # all rows share one interpreter, with a second to spare
     done
@@ -212,7 +208,7 @@ suite_recipes() {
     needs recipes/outbox-trial node/install-queues
     node_file tests/planned-failover/recipe.test.js
     heavy recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py # it has limits of its own
-    early recipes/test_beside_plain.py
+    early recipes/{install-mosquitto,faults,feed-trial} recipes/test_{beside_plain,mqtt_gateway,tenant_events,call_faults}.py
     # Each of these can fill two cores, and starved members lose their leases.
     needs recipes/test_tenant_events.py recipes/test_mqtt_gateway.py
     needs recipes/test_call_faults.py recipes/test_mqtt_gateway.py
@@ -359,7 +355,7 @@ suite_sanitize() {
     alone tsan/medium/postgres_operations
 }
 
-suite_tidy() { computes lint/tidy LINT_RELEASE= scripts/lint-new.sh clang-tidy; }
+suite_tidy() { computes lint/tidy LINT_RELEASE= INTERREX_TESTS=all scripts/lint-new.sh clang-tidy; }
 
 # The macOS and Windows workflows' steps. They run several test files at a time, which fills the cores.
 suite_workflows() { heavy workflows "${limited[@]}" tests/ports/rehearse.sh && alone workflows; }

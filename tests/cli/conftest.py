@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 from private_servers import EtcdServer, PostgresServer, RedisServer
+from sharing import pytest_collection_modifyitems  # noqa: F401 - pytest finds it here
 
 
 @pytest.fixture

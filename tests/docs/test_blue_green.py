@@ -54,6 +54,7 @@ def await_work_on(site, colour, seconds):
 
 @pytest.mark.timeout(400)
 @pytest.mark.parametrize("section", EDITS)
+@pytest.mark.share("Node.js")
 def test_the_work_follows_the_priority_and_nothing_is_lost(section, own_redis, tmp_path):
     with Deployment(section, own_redis, tmp_path, EDITS[section]) as site:
         blue = [site.start(COLOUR="blue", PRIORITY="1") for _ in range(2)]

@@ -193,6 +193,14 @@ static bool print_passes(const bool ran[STORES_MAX], const unsigned passes[STORE
     return good;
 }
 
+/* CI runs one of the imitations of hosted services, and a full run all three. */
+static bool is_in_share(const char *name)
+{
+    const char *tests = getenv("INTERREX_TESTS");
+    return (tests && strcmp(tests, "all") == 0) ||
+           (strcmp(name, "cloud") != 0 && strcmp(name, "hosted_postgres") != 0);
+}
+
 /* All media, or the one that is named. */
 int main(int argc, char **argv)
 {
@@ -201,7 +209,7 @@ int main(int argc, char **argv)
     setvbuf(stdout, NULL, _IOLBF, 0);
     assert_true(STORE_COUNT <= STORES_MAX);
     for (size_t i = 0; i < STORE_COUNT; i++) {
-        if (argc > 1 && strcmp(argv[1], STORES[i]->name) != 0) {
+        if (argc > 1 ? strcmp(argv[1], STORES[i]->name) != 0 : !is_in_share(STORES[i]->name)) {
             continue;
         }
         any = ran[i] = true;

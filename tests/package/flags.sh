@@ -5,6 +5,8 @@
 
 for build in cmake node python; do
     claim "$build compiles with core/flags.txt" scripts/check_flags.py "$build"
+    # What follows tests the comparison, which is the same for each build.
+    [ "$build" = "$(share cmake "$build")" ] || continue
     { cat core/flags.txt && echo 'own -DPLANTED'; } >"$work/flags.txt"
     refused "$build: a flag that is not given is missed" 'core/engine/record.c: '"$build"' compiles it without -DPLANTED' \
         scripts/check_flags.py "$build" "$work/flags.txt"

@@ -16,6 +16,17 @@ block() { awk -v fence="\`\`\`$1" -v n="${2:-1}" '$0 == fence && ++seen == n { o
 
 machine_programs "$work/bin"
 rm -f "$work"/bin/{flock,nproc,sha256sum,realpath,install,stat,tac,timeout,cmake,ninja,ccache,cargo}
+# A cache of objects makes the compilers quick in CI. The user cannot read ours, and so gets a copy.
+objects=${XDG_CACHE_HOME:-$HOME/.cache}/interrex/readme-objects
+if [ "${INTERREX_TESTS:-}" != all ]; then
+    mkdir -p "$objects" && cp -r "$objects" "$home/objects"
+    for name in cc c++ gcc g++; do
+        rm "$work/bin/$name"
+        printf '#!/bin/sh\nCCACHE_DIR=$HOME/objects CCACHE_BASEDIR=$HOME CCACHE_MAXSIZE=50M exec %s %s "$@" -O0 -g0\n' \
+            "$(command -v ccache)" "$(command -v "$name")" >"$work/bin/$name"
+        chmod +x "$work/bin/$name"
+    done
+fi
 launcher=()
 [ "$EUID" != 0 ] || launcher=("$(command -v setpriv)" --reuid=nobody --regid=nogroup --clear-groups)
 user() { # user FOLDER COMMAND
@@ -50,7 +61,7 @@ claim 'nest new, with its default answers' user . \
     "npx --yes -p $(pinned @nestjs/cli) -p $(pinned @nestjs/schematics) nest new shop --no-interactive --skip-install"
 # npm keeps the locked versions of what the project needs, and drops the other packages.
 claim 'npm install, in the new application' user shop 'cp ../interrex/tests/application/package-lock.json .; npm install; git init --quiet'
-claim 'make add' user interrex "$(share 'CFLAGS=-O0 CXXFLAGS=-O0' '') $(printed 'make add')"
+claim 'make add' user interrex "$(printed 'make add')"
 [ "$failed" = 0 ] || exit
 cp "$work/said" "$work/output"
 claim 'it shows its progress' grep -q 'Interrex 60%' "$work/output"
@@ -140,7 +151,10 @@ claim 'make add, for that project' user interrex "CFLAGS=-O0 $(printed 'make add
 claim 'its job runs once on three instances' user billing \
     "PYTHONUNBUFFERED=1 ../interrex/tests/ports/three-instances.sh $(inline 'uv run')"
 
-[ "${INTERREX_TESTS:-}" = all ] || exit
+if [ "${INTERREX_TESTS:-}" != all ]; then
+    rm -rf "$objects" && cp -r "$home/objects" "$objects"
+    exit
+fi
 
 claim 'make packages' user interrex 'make packages'
 cp "$work/said" "$work/output"

@@ -22,6 +22,7 @@ from private_servers import (  # noqa: F401 - tests import them from here
     eventually,
     free_port,
 )
+from sharing import pytest_collection_modifyitems  # noqa: F401 - pytest finds it here
 
 from interrex import Election, InterrexError, aio
 from interrex._supervision import supervisor as _supervisor

@@ -20,9 +20,10 @@ from private_servers import PostgresServer, RedisServer, eventually
 MEMBER = pathlib.Path(__file__).with_name("beside_plain_member.py")
 HOSTS = {"plain": "plain", "a": "ours", "b": "ours", "c": "ours"}
 PATIENCE = 90
-CASES = [("celery", "oldest"), ("django", "newest"), ("apscheduler", "newest")]
+CASES = [("celery", "oldest"), ("apscheduler", "newest")]
 if os.environ.get("INTERREX_TESTS") == "all":
-    CASES += [("celery", "newest"), ("django", "oldest"), ("apscheduler", "oldest")]
+    CASES += [("celery", "newest"), ("apscheduler", "oldest")]
+    CASES += [("django", "oldest"), ("django", "newest")]
 RELEASES = [
     {"kept": 4, "removed": 8, "disabled": 8, "moved": 2},
     {"kept": 4, "removed": 8, "disabled": 8, "moved": 2, "added": 4},

@@ -136,7 +136,7 @@ for (const copy of SHARE) {
       assert.equal(await countOf(queue), 10_002);
     });
 
-    if (!copy.endsWith('-first')) {
+    if (process.env.INTERREX_TESTS === 'all' ? !copy.endsWith('-first') : copy === 'bullmq-6') {
       it('100,000 jobs in chunks leave the leader on the same Redis in office', async (t) => {
         const leader = await leading(t, { name: freshName(), url: server.url });
         const queue = queueOf(t, leader, { chunk: 1000 });

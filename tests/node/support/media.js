@@ -5,6 +5,7 @@ const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { after, before, describe } = require('node:test');
+const { crc32 } = require('node:zlib');
 const { startEtcd } = require('./etcd.js');
 const { startPostgres } = require('./postgres.js');
 const { startRedis } = require('./redis.js');
@@ -47,11 +48,20 @@ function onEvery(media, body, concurrency = 1) {
   }
 }
 
+let turn = crc32(path.basename(process.argv[1] ?? ''));
+
+/** Redis and one other, which changes with the file and the group. INTERREX_TESTS=all keeps all. */
+function share(media) {
+  if (process.env.INTERREX_TESTS === 'all') return media;
+  const others = media.filter((medium) => medium !== 'redis');
+  return ['redis', others[turn++ % others.length]];
+}
+
 module.exports = {
-  onEveryMedium: (body) => onEvery(Object.keys(MEDIA), body),
+  onEveryMedium: (body) => onEvery(share(Object.keys(MEDIA)), body),
   // For tests that mostly wait until members know each other, and neither block this thread nor end a connection.
-  sideBySide: (body) => onEvery(Object.keys(MEDIA), body, 6),
-  onSharedMedia: (body) => onEvery(['local', 'redis', 'postgres', 'etcd'], body), // those that several processes can meet at
+  sideBySide: (body) => onEvery(share(Object.keys(MEDIA)), body, 6),
+  onSharedMedia: (body) => onEvery(share(['local', 'redis', 'postgres', 'etcd']), body), // those that several processes can meet at
   onMedia: onEvery,
   onMedium: (medium, body) => onEvery([medium], body),
 };

@@ -29,7 +29,7 @@ whole 'a [heading](#page), an [address](https://example.org/gone.md), `[code](go
 
 for package in . nestjs-module; do
     mkdir "$work/packed"
-    (cd "$package" && npm pack --silent --pack-destination "$work/packed" >/dev/null)
+    (cd "$package" && npm pack --silent --ignore-scripts="$(share true false)" --pack-destination "$work/packed" >/dev/null)
     tar -C "$work/packed" -xf "$work"/packed/*.tgz
     claim "npm pack in $package: links lead to what ships" scripts/check_links.py "$work/packed/package"
     rm -r "$work/packed"

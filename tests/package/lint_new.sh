@@ -8,7 +8,7 @@ cp core/flags.txt "$work/tree/core"
 cp .github/workflows/ci.yml "$work/tree/.github/workflows"
 ln -s "$root"/{.toolchain,node_modules} "$work/tree"
 cd "$work/tree" || exit 1
-export MYPY_CACHE_DIR=$work/mypy XDG_CACHE_HOME=$work/cache
+export MYPY_CACHE_DIR=$work/mypy
 
 bad() { # bad STEM: a faulty file in each language. The text differs by name, lest git take it for a renamed one.
     local name=${1//[^a-z]/}

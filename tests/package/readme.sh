@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The README's way in, with its commands as printed: `make add` in a fresh clone, for a new Nest application and a new uv project.
-# INTERREX_TESTS=all optimizes that build, and adds the manual's separate steps. It runs without root, in a path with a space,
+# The README's way in, with its commands as printed: `make add` in a fresh clone, for a new Nest application. INTERREX_TESTS=all
+# optimizes that build, and adds a new uv project and the manual's separate steps. It runs without root, in a path with a space,
 # and without the programs that macOS lacks.
 # shellcheck disable=SC2016,SC2317 # claim calls the functions, and the user's shell expands the commands
 # shellcheck source=lib.sh
@@ -52,7 +52,6 @@ block ts 2 >"$home/cron.ts"
 block js >"$home/lead.js"
 block python | on_this_redis >"$home/billing.py"
 awk '/^```/ && ++seen { next } seen == 1' bindings/python/README.md >"$home/reports/lead.py"
-install_uv "$work/bin"
 printf '#!/bin/sh\necho sent\n' >"$home/reports/mail-relay"
 chmod +x "$home/reports/mail-relay"
 [ "$EUID" != 0 ] || { chmod 755 "$work" && chown -R nobody:nogroup "$home"; }
@@ -146,15 +145,16 @@ for url in "rediss://127.0.0.1:$port" "postgres://127.0.0.1:$port/none"; do
     claim "${url%%:*}:// is built in" user shop "node -e 'new (require(\"interrex\").Election)({ name: \"a\", url: \"$url\" })'"
 done
 
-claim 'uv init' user . 'uv init billing; cp billing.py billing/'
-claim 'make add, for that project' user interrex "CFLAGS=-O0 $(printed 'make add' | sed s/shop/billing/)"
-claim 'its job runs once on three instances' user billing \
-    "PYTHONUNBUFFERED=1 ../interrex/tests/ports/three-instances.sh $(inline 'uv run')"
-
 if [ "${INTERREX_TESTS:-}" != all ]; then
     rm -rf "$objects" && cp -r "$home/objects" "$objects"
     exit
 fi
+
+install_uv "$work/bin"
+claim 'uv init' user . 'uv init billing; cp billing.py billing/'
+claim 'make add, for that project' user interrex "CFLAGS=-O0 $(printed 'make add' | sed s/shop/billing/)"
+claim 'its job runs once on three instances' user billing \
+    "PYTHONUNBUFFERED=1 ../interrex/tests/ports/three-instances.sh $(inline 'uv run')"
 
 claim 'make packages' user interrex 'make packages'
 cp "$work/said" "$work/output"

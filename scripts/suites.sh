@@ -159,6 +159,7 @@ suite_tooling() { pytest_folder tests/tooling; }
 suite_cli() {
     prepare scripts/build.sh interrex-portable
     pytest_folder tests/cli
+    early cli/test_{remedies,sidecar}.py # they wait for minutes, so they share no process either
 }
 
 # Loading Nest takes longer than most test files, so a folder shares one process. These files are slow, or

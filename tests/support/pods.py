@@ -16,6 +16,7 @@ import sys
 import tempfile
 
 from namespaces import permitted_way
+from private_servers import eventually
 from relay import Relay
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -47,6 +48,16 @@ def sidecar_command(name, url):
     return ["env", f"INTERREX_URL={url}", ROOT / "build/interrex", *words]
 
 
+def is_running(pid):
+    """Whether a thread of this process or of a descendant runs, or would wake."""
+    for thread in pathlib.Path(f"/proc/{pid}/task").glob("*"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            state = (thread / "stat").read_text().rpartition(") ")[2][0]
+            if state in "RS" or any(map(is_running, (thread / "children").read_text().split())):
+                return True
+    return False
+
+
 class Container(subprocess.Popen):
     def send_signal(self, number):
         if self.poll() is None:
@@ -58,7 +69,9 @@ class Container(subprocess.Popen):
 
     @contextlib.contextmanager
     def frozen(self):
+        """Waits until all threads have stopped: they serve on until each has taken the signal."""
         self.send_signal(signal.SIGSTOP)
+        eventually(lambda: not is_running(self.pid))
         yield
         self.send_signal(signal.SIGCONT)
 

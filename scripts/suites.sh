@@ -13,7 +13,7 @@ mapfile -t docs_tests < <(tests_in tests/docs 'test_*.py' && tests_in tests/docs
 long_tests="^($(grep '^[^#]' scripts/long-tests.txt | paste -sd '|'))"
 # A job in real time that fails is run once more, alone. Not so the sanitizers and the random trials, whose rare failures are bugs.
 never_again='^(asan|tsan)/|^valgrind|trial|^linearizability/|chaos/(agreement|postgres|redis)|runtime/threads$|/stream-property'
-never_again+='|/test_value_history|^recipes/(faults|test_(call_faults|mqtt_gateway|tenant_events))'
+never_again+='|^servers$|/test_value_history|^recipes/(faults|test_(call_faults|mqtt_gateway|tenant_events))'
 
 # ---- make test ---------------------------------------------------------------------------------------
 

@@ -84,7 +84,6 @@ IDLE_SOON               -
 IDLE_READS              -
 IDLE_FORGETS            -
 IDLE_RETRIES            -
-IDLE_HEAD_START         -
 IDLE_UNPLACED           -
 IDLE_DEFERS             -
 INELIGIBLE_YIELDS       handover            lease  safe prefer            5000  0

@@ -122,14 +122,12 @@ static int64_t stagger(const irx_engine *e)
 }
 
 /* A stagger follows this member's own round trip, so a named or preferred successor that is farther
- * from the store would always lose. A preemption keeps the stagger, because it is tried again while
- * its favourite hangs. An idle member's wait holds up no work. */
+ * from the store would always lose. */
 static bool grants_head_start(const irx_engine *e)
 {
     const bool is_named = e->successor_known && IRX__RULE(SUCCESSOR_FIRST);
     const bool is_preferred = e->awaits_preferred && !is_successor(e);
-    const bool may_wait = !e->sees_preemption || (irx__is_idle(e) && IRX__RULE(IDLE_HEAD_START));
-    return (is_named || is_preferred) && may_wait && IRX__RULE(SUCCESSOR_HEAD_START);
+    return (is_named || is_preferred) && IRX__RULE(SUCCESSOR_HEAD_START);
 }
 
 /* A candidate without presence probably gets no notifications, and learns of a release by its polls. */

@@ -110,7 +110,6 @@ irx__favourites irx__members_look(irx_engine *e)
     e->rank = 0;
     e->others = 0;
     e->sees_preference = has_preference(e, e->preference);
-    e->sees_preemption = e->preference.preempts;
     e->successor_known = false;
     e->awaits_preferred = false;
     e->awaits_unplaced = false;
@@ -130,7 +129,6 @@ irx__favourites irx__members_look(irx_engine *e)
         }
         const place other = place_of(member, e->metas);
         e->sees_preference = e->sees_preference || has_preference(e, other.preference);
-        e->sees_preemption = e->sees_preemption || other.preference.preempts;
         /* Behind a pooler nobody has a presence, and a handover to the dead costs no work. */
         const bool is_placed = has_place(e, member);
         const bool counts = is_placed || (relieves(e, &other) && IRX__RULE(IDLE_UNPLACED));

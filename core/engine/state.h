@@ -173,7 +173,6 @@ struct irx_engine {
     bool successor_known;
     bool awaits_preferred; /* after a release, a preference ranks another before this one */
     bool awaits_unplaced;  /* this member is idle, and a candidate without presence may take over */
-    bool sees_preemption;  /* a candidate has `preempt` */
     const char *metas;     /* of the step's member table */
     irx__preference preference;
     irx__preemption preemption;

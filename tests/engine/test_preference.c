@@ -144,7 +144,7 @@ static void only_a_preferred_standby_gets_a_head_start(void **state)
     assert_in_range(wait_after_a_release(HIGH, true, 7), 500, 516);
     assert_in_range(wait_after_a_release(NEWEST, true, 7), 500, 516);
     assert_in_range(wait_after_a_release(PLAIN, true, 7), 1, 16);
-    assert_in_range(wait_after_a_release(EAGER, true, 7), 1, 16);
+    assert_in_range(wait_after_a_release(EAGER, true, 7), 500, 516);
     assert_in_range(wait_after_a_release(HIGH, false, 7), 0, 11);
     assert_in_range(wait_after_a_release(NEWEST, false, 7), 0, 11);
 }
@@ -224,11 +224,11 @@ static void hand_over_in_vain(void)
     expect_handover(60, STABLE_MS);
 }
 
-static void a_hung_favourite_costs_one_stagger(void **state)
+static void a_hung_favourite_costs_its_head_start(void **state)
 {
     (void)state;
     hand_over_in_vain();
-    assert_in_range(serve_until(IRX_OP_CLAIM, TIMEOUT_MS), 10, 11); /* before the next rank */
+    assert_in_range(serve_until(IRX_OP_CLAIM, TIMEOUT_MS), 510, 511); /* before the next rank */
 }
 
 static void a_leadership_that_came_back_waits_twice_as_long(void **state)
@@ -327,12 +327,12 @@ static void a_successor_has_half_a_poll_interval_and_at_most_500_ms(void **state
     assert_in_range(wait_for_successor(3000, PLAIN, PLAIN), 500, 510);
 }
 
-static void but_only_a_stagger_if_any_candidate_preempts(void **state)
+static void and_as_much_if_a_candidate_preempts(void **state)
 {
     (void)state;
     const irx__preference preempts = {.preempts = true};
-    assert_in_range(wait_for_successor(3000, preempts, PLAIN), 1, 10);
-    assert_in_range(wait_for_successor(3000, PLAIN, preempts), 1, 10);
+    assert_in_range(wait_for_successor(3000, preempts, PLAIN), 500, 510);
+    assert_in_range(wait_for_successor(3000, PLAIN, preempts), 500, 510);
     assert_in_range(wait_for_successor(3000, irx__preference_idle(PLAIN), preempts), 500, 510);
 }
 
@@ -545,12 +545,12 @@ int main(void)
         TEST(but_not_after_a_term_that_this_member_missed),
         TEST(preemption_needs_the_option_and_a_higher_candidate),
         TEST(a_successor_has_half_a_poll_interval_and_at_most_500_ms),
-        TEST(but_only_a_stagger_if_any_candidate_preempts),
+        TEST(and_as_much_if_a_candidate_preempts),
         TEST(a_new_presence_begins_the_wait_anew),
         TEST(a_dead_favourite_is_struck_instead),
         TEST(the_best_of_two_favourites_is_chosen),
         TEST(a_restarting_favourite_does_not_block_a_stable_one),
-        TEST(a_hung_favourite_costs_one_stagger),
+        TEST(a_hung_favourite_costs_its_head_start),
         TEST(a_leadership_that_came_back_waits_twice_as_long),
         TEST(an_ineligible_leader_drains_and_stays_out),
         TEST(a_claim_that_lands_after_a_withdrawal_is_released),

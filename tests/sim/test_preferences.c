@@ -90,7 +90,7 @@ static void a_crash_loop_does_not_keep_a_stable_candidate_waiting(void **state)
 }
 
 /* A frozen process keeps its presence. The tries become rarer, and none costs a takeover delay. */
-static void a_hung_favourite_costs_one_stagger(void **state)
+static void a_hung_favourite_costs_its_head_start(void **state)
 {
     (void)state;
     for (uint64_t seed = 0; seed < 8; seed++) {
@@ -101,7 +101,20 @@ static void a_hung_favourite_costs_one_stagger(void **state)
         const sim_report report = run(&plan);
         assert_in_range(report.preemptions, 1, 8);
         assert_int_equal(report.elected, report.preemptions + 1);
-        assert_in_range(report.longest_handover_ns, 1, 50 * SIM_MS);
+        assert_in_range(report.longest_handover_ns, 1, 550 * SIM_MS);
+    }
+}
+
+/* Otherwise the leader's own release would elect a near standby, again and again. */
+static void a_distant_favourite_leads_after_one_preemption(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 8; seed++) {
+        sim_plan plan = with_favourite(seed, 30000);
+        sim_plan_add(&plan, (sim_fault){2000, SIM_SLOW, 3, plan.length_ms, 50});
+        const sim_report report = run(&plan);
+        assert_int_equal(report.preemptions, 1);
+        assert_int_equal(report.elected, 2);
     }
 }
 
@@ -289,7 +302,8 @@ int main(void)
         cmocka_unit_test(every_invariant_holds_under_all_faults),
         cmocka_unit_test(a_crash_loop_causes_at_most_two_handovers),
         cmocka_unit_test(a_crash_loop_does_not_keep_a_stable_candidate_waiting),
-        cmocka_unit_test(a_hung_favourite_costs_one_stagger),
+        cmocka_unit_test(a_hung_favourite_costs_its_head_start),
+        cmocka_unit_test(a_distant_favourite_leads_after_one_preemption),
         cmocka_unit_test(a_transfer_waits_for_a_slow_successor_but_not_for_a_frozen_one),
         cmocka_unit_test(a_release_waits_for_a_slow_preferred_candidate_but_not_for_a_frozen_one),
         cmocka_unit_test(a_preemption_waits_for_overdue_work),

@@ -4,6 +4,10 @@
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(cmocka REQUIRED IMPORTED_TARGET cmocka)
 
+# A header, since a flag with this path would keep every test's object out of another checkout's ccache.
+file(CONFIGURE OUTPUT paths/source_dir.h CONTENT "#define INTERREX_SOURCE_DIR \"@PROJECT_SOURCE_DIR@\"\n")
+set(paths "${PROJECT_BINARY_DIR}/paths")
+
 set(hang 1200) # seconds after which a test is ended; no slow machine should come near it
 
 # interrex_program(NAME SOURCE DIRECTORY): a program that may see the library's inner headers too.
@@ -14,8 +18,7 @@ function(interrex_program name source directory)
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}/core"
                                              "${PROJECT_SOURCE_DIR}/tests"
                                              "${PROJECT_SOURCE_DIR}/tests/support"
-                                             "${generated}")
-  target_compile_definitions(${name} PRIVATE INTERREX_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+                                             "${generated}" "${paths}")
   add_dependencies(${name} interrex_core)
   target_link_libraries(${name} PRIVATE ${ARGN} interrex_inner interrex_flags)
   # Copying debugging data takes most of a link's time. Debug builds and the sanitizers keep it.
@@ -40,9 +43,7 @@ if(support_sources)
   add_library(${test_support} STATIC ${support_sources})
   set_target_properties(${test_support} PROPERTIES C_EXTENSIONS OFF)
   target_include_directories(${test_support} PUBLIC core tests tests/support
-                                                    "${generated}")
-  target_compile_definitions(${test_support}
-                             PRIVATE INTERREX_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+                                                    "${generated}" "${paths}")
   target_compile_options(${test_support} PUBLIC ${unoptimised})
   add_dependencies(${test_support} interrex_core)
   target_link_libraries(${test_support} PUBLIC interrex_inner interrex_flags PkgConfig::cmocka)
@@ -144,8 +145,7 @@ foreach(source IN LISTS fuzz_sources)
   else()
     interrex_program(test_${name} "${source}" tests ${test_support} PkgConfig::cmocka)
     target_sources(test_${name} PRIVATE tests/fuzz/replay.c)
-    target_compile_definitions(
-      test_${name} PRIVATE INTERREX_CORPUS="${PROJECT_SOURCE_DIR}/tests/fuzz/corpus/${topic}")
+    target_compile_definitions(test_${name} PRIVATE FUZZ_TOPIC="${topic}")
     add_test(NAME "fuzz/${topic}" COMMAND test_${name})
     set_tests_properties("fuzz/${topic}" PROPERTIES TIMEOUT ${hang})
   endif()

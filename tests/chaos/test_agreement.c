@@ -7,6 +7,7 @@
 #include "proxy.h"
 #include "redis_server.h"
 #include "sim.h"
+#include "source_dir.h"
 #include "troop.h"
 
 #include <signal.h>

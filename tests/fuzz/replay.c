@@ -2,11 +2,14 @@
  * is not needed to notice that what one has found came back. The sequence is fixed, so that a
  * failure comes again. */
 #include "cmocka_all.h"
+#include "source_dir.h"
 
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define CORPUS INTERREX_SOURCE_DIR "/tests/fuzz/corpus/" FUZZ_TOPIC
 
 enum { FILE_MAX = 4096, ROUNDS = 1000 };
 
@@ -43,11 +46,11 @@ static void run_damaged(const uint8_t *good, size_t length, int round)
 
 static void corpus_and_damaged_copies_do_no_harm(void **state)
 {
-    DIR *corpus = opendir(INTERREX_CORPUS);
+    DIR *corpus = opendir(CORPUS);
     unsigned files = 0;
     (void)state;
     if (!corpus) {
-        fail_msg("%s: no such corpus", INTERREX_CORPUS);
+        fail_msg("%s: no such corpus", CORPUS);
     }
     for (struct dirent *entry = readdir(corpus); entry; entry = readdir(corpus)) {
         char path[1024];
@@ -55,7 +58,7 @@ static void corpus_and_damaged_copies_do_no_harm(void **state)
         if (entry->d_name[0] == '.') {
             continue;
         }
-        snprintf(path, sizeof path, "%s/%s", INTERREX_CORPUS, entry->d_name);
+        snprintf(path, sizeof path, "%s/%s", CORPUS, entry->d_name);
         FILE *file = fopen(path, "rb");
         assert_non_null(file);
         size_t length = fread(bytes, 1, sizeof bytes, file);

@@ -2,6 +2,7 @@
 #include "contract.h"
 #include "medium/registry.h"
 #include "redis_server.h"
+#include "source_dir.h"
 
 #include <signal.h>
 #include <stdio.h>

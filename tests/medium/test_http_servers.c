@@ -2,6 +2,7 @@
 #include "cmocka_all.h"
 #include "handles.h"
 #include "http_client.h"
+#include "source_dir.h"
 #include "unprivileged.h"
 
 #include <signal.h>

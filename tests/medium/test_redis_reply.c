@@ -3,6 +3,7 @@
  * tests/fuzz/fuzz_redis_reply.c's. */
 #include "cmocka_all.h"
 #include "medium/redis/reply.h"
+#include "source_dir.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -3,6 +3,7 @@
 #include "cmocka_all.h"
 #include "medium/server/openssl.h"
 #include "medium/server/tls.h"
+#include "source_dir.h"
 #include "temp.h"
 
 #include <dlfcn.h>

@@ -4,6 +4,7 @@
 #include "medium/postgres/target.h"
 #include "medium/redis/target.h"
 #include "medium/registry.h"
+#include "source_dir.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,6 +2,7 @@
  * wanted change: interrex-sim --update tests/sim/scenarios/NAME.txt, and read what changed. */
 #include "cmocka_all.h"
 #include "sim.h"
+#include "source_dir.h"
 
 #include <glob.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /* Starts and stops real etcd servers. Decides nothing about what is tested. */
 #include "etcd_server.h"
 
+#include "source_dir.h"
 #include "temp.h"
 #include "unprivileged.h"
 

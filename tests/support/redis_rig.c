@@ -5,6 +5,7 @@
 #include "medium/registry.h"
 #include "medium/seat.h"
 #include "os/clock.h"
+#include "source_dir.h"
 
 #include <ev.h>
 #include <stdio.h>

@@ -1,6 +1,7 @@
 /* Starts and stops a real redis-server. Decides nothing about what is tested. */
 #include "redis_server.h"
 
+#include "source_dir.h"
 #include "temp.h"
 #include "unprivileged.h"
 

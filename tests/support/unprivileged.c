@@ -2,6 +2,8 @@
  * started, and must leave nothing running behind a test program, however that ended. */
 #include "unprivileged.h"
 
+#include "source_dir.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>

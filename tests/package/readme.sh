@@ -16,22 +16,22 @@ block() { awk -v fence="\`\`\`$1" -v n="${2:-1}" '$0 == fence && ++seen == n { o
 
 machine_programs "$work/bin"
 rm -f "$work"/bin/{flock,nproc,sha256sum,realpath,install,stat,tac,timeout,cmake,ninja,ccache,cargo}
-# A cache of objects makes the compilers quick in CI. The user cannot read ours, and so gets a copy.
+# A cache of objects makes the compilers quick in CI. The user cannot read ours, and so gets a copy. The build precompiles no header
+# for a compiler with ccache in its path.
 objects=${XDG_CACHE_HOME:-$HOME/.cache}/interrex/readme-objects
 if [ "${INTERREX_TESTS:-}" != all ]; then
-    mkdir -p "$objects" && cp -r "$objects" "$home/objects"
+    mkdir -p "$objects" "$work/ccache" && cp -r "$objects" "$home/objects"
     for name in cc c++ gcc g++; do
-        rm "$work/bin/$name"
         printf '#!/bin/sh\nCCACHE_DIR=$HOME/objects CCACHE_BASEDIR=$HOME CCACHE_MAXSIZE=50M exec %s %s "$@" -O0 -g0\n' \
-            "$(command -v ccache)" "$(command -v "$name")" >"$work/bin/$name"
-        chmod +x "$work/bin/$name"
+            "$(command -v ccache)" "$(command -v "$name")" >"$work/ccache/$name"
+        chmod +x "$work/ccache/$name"
     done
 fi
 launcher=()
 [ "$EUID" != 0 ] || launcher=("$(command -v setpriv)" --reuid=nobody --regid=nogroup --clear-groups)
 user() { # user FOLDER COMMAND
     (cd "$home/$1" && exec env -u INTERREX_ADDON -u PYTHONPATH HOME="$home" INTERREX_DIR="$home/elections" \
-        PATH="$work/bin:$home/interrex/.toolchain/bin" "${launcher[@]}" bash -ec "$2")
+        PATH="$work/ccache:$work/bin:$home/interrex/.toolchain/bin" "${launcher[@]}" bash -ec "$2")
 }
 
 clone 'new user/interrex'

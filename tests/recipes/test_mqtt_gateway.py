@@ -171,10 +171,17 @@ def test_the_demo_does_what_it_prints_and_ctrl_c_leaves_nothing(tmp_path):
 
         assert run(add) + run(publish) + run(event) == ""
         eventually(lambda: run(jobs) == "1\n")
-        eventually(lambda: "null" not in run(owners))
-        owner = re.fullmatch(r'\{"acme":".*:(\d+)"\}', run(owners))[1]
+        owner = None
+
+        def is_connected_by_its_owner():
+            """Partitions still move just after a start, so the owner may be unknown or change."""
+            nonlocal owner
+            found = re.fullmatch(r'\{"acme":".*:(\d+)"\}', run(owners))
+            owner = found and found[1]
+            return owner and f"gateway-{owner}" in run(history).splitlines()[-1]
+
+        eventually(is_connected_by_its_owner)
         assert f"has pid {owner} " in said
-        eventually(lambda: f"gateway-{owner}" in run(history))
         run(remove)
         eventually(lambda: run(history).endswith("Client acme disconnected.\n"))
         assert "already connected" not in run(history)

@@ -11,7 +11,7 @@ if_changed() {
     passed+=/$(sha256sum <<<"$rules ${command[*]}" | cut -c -32)
     touch "$passed"
     sums=$(sha256sum "$@") || return
-    [ "${INTERREX_TESTS:-}" = all ] || sums=$(grep -vxFf "$passed" <<<"$sums") || return 0
+    [ "${INTERREX_TESTS:-}" = all ] || sums=$(grep -vxFf "$passed" <<<"$sums") || return $(($? > 1)) # 1: all have passed
     mapfile -t files < <(cut -c 67- <<<"$sums")
     "${command[@]}" "${files[@]}" && echo "$sums" >>"$passed"
 }

@@ -25,12 +25,13 @@ compile() {
     return "${PIPESTATUS[0]}"
 }
 
-# compile_tests DIRECTORY LEFT-OUT-REGEX: the programs of CTest's tests, and the benchmarks if none is left out.
+# compile_tests DIRECTORY LEFT-OUT-REGEX: the programs of CTest's tests, and the benchmarks, which no test runs.
 compile_tests() {
     local programs=(all)
     [ "$2" = '^$' ] || mapfile -t programs < <(ninja -C "$1" -t targets all |
         sed -nE 's,^test_([a-z]+)_([a-z0-9_]+): phony$,\1/\2,p; s,^example_([a-z0-9_]+): phony$,example/\1,p' |
-        grep -Pv "$2" | sed '/^example/! s,^,test_,; s,/,_,')
+        grep -Pv "$2" | sed '/^example/! s,^,test_,; s,/,_,'
+        basename -s .c bench/*.c | sed 's/^/bench_/')
     compile "$1" "${programs[@]}"
 }
 

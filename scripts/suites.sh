@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The suites of scripts/test.sh, which defines the verbs that they are written in. CI runs every file of
-# its suites, and INTERREX_TESTS=all adds only seeds, versions, backends and faults. tests/tooling/test_what_runs_where.py checks that.
+# its suites, and INTERREX_TESTS=all adds only cases. tests/tooling/test_what_runs_where.py checks that.
 
 # The limit only ends a hang. In full, the simulation of groups under ASan takes half an hour of a core.
 limited=(timeout --verbose --kill-after 10 "$(share 900 7200)")
@@ -34,7 +34,7 @@ selection_quick() {
 selection_ci() {
     local suite
     for suite in application package recipes compat packed api; do "suite_$suite"; done
-    languages
+    c_left_out="^(?!$not_in_asan)" languages # the others run under ASan
     for suite in asan new lint types; do "suite_$suite"; done
 }
 
@@ -114,15 +114,16 @@ pytest_files() {
         job=$job_prefix${file#tests/} options=(-pno:{xdist,xdist.looponfail})
         [[ $file != tests/recipes/* ]] || options+=(-rfEP) # trials print their figures
         case $file in # their cases wait for leases and schedules
-        */test_production.py) options=(-n 5 --maxschedchunk 1) ;;
-        */test_blue_green.py) options=(-n 3) ;;
-        */test_producer_guide.py) options=(-n 3 --maxschedchunk 1) ;;
-        */test_managed_failover.py) options=(-n 4 --maxschedchunk 1 -rfEP) ;;
-        */test_beside_plain.py) options=(-n 3 --maxschedchunk 1 -rfEP) ;;
+        */test_production.py) options=(-n "$(share 3 5)" --maxschedchunk 1) ;;
+        */test_blue_green.py) options=(-n "$(share 0 3)") ;;
+        */test_producer_guide.py) options=(-n "$(share 0 3)" --maxschedchunk 1) ;;
+        */test_managed_failover.py) options=(-n "$(share 0 4)" --maxschedchunk 1 -rfEP) ;;
+        */test_beside_plain.py) options=(-n "$(share 0 3)" --maxschedchunk 1 -rfEP) ;;
         esac
         waits "$job" "${offline[@]}" pytest -q --durations=3 -pno:{cacheprovider,anyio} "${options[@]}" "$file"
         [[ $file != tests/@(python|cli)/* ]] || group "$job" "${job%/*}/shared"
         [[ $file != */frameworks/test_servers.py ]] || alone "$job" # three servers boot at once
+        [[ $file != */election/test_exit_distant.py ]] || alone "$job" # an exit has one second for hundreds of releases
         [[ $file != */jobs/test_job_effects.py ]] || alone "$job" # all rows share one interpreter, with a second to spare
     done
 }

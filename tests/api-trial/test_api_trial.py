@@ -11,8 +11,8 @@ The member checks what only it can see. It takes one argument, a JSON object wit
 It must then exit by itself, with status 0. A seed fixes the member's stores and mode, and the
 faults, but not the timing, so a failure may take several runs to repeat.
 
-INTERREX_TESTS=all runs 60 seeds per binding. INTERREX_SEED is the first seed, and INTERREX_SEEDS
-their number.
+INTERREX_TESTS=all runs 60 seeds per binding, each for twice as long. INTERREX_SEED is the first
+seed, and INTERREX_SEEDS their number.
 """
 
 import json
@@ -35,14 +35,15 @@ MEMBERS = {
     "asyncio": [sys.executable, str(HERE / "member.py")],
 }
 SHARE = 5  # the first seeds, among which each member has every store and every mode
-SECONDS = 2.5  # of calls and faults, per seed
+IN_FULL = os.environ.get("INTERREX_TESTS") == "all"
+SECONDS = 2.5 if IN_FULL else 1.25  # of calls and faults, per seed
 LIMIT = 240  # seconds for a member to begin, and to exit; its own limits are shorter
 FEWEST_CALLS = 100  # a member on a slow machine goes on for longer to make them
 FATAL = re.compile(r"Assertion.*failed|Sanitizer|runtime error:|Fatal Python|FATAL ERROR")
 
 
 def seeds() -> range:
-    count = 60 if os.environ.get("INTERREX_TESTS") == "all" else SHARE
+    count = 60 if IN_FULL else SHARE
     if "INTERREX_SEED" in os.environ:
         count = 1
     first = int(os.environ.get("INTERREX_SEED", "1"))
@@ -141,7 +142,8 @@ def test_random_calls(binding, seed, redis, postgres, tmp_path):
         *violations[:20],
         f"Faults: {'; '.join(faults)}",
         f"The end of stderr:\n{member.errors()[-6000:]}",
-        f"To repeat: INTERREX_SEED={seed} pytest tests/api-trial/test_api_trial.py -k {binding}",
+        f"To repeat: {'INTERREX_TESTS=all ' * IN_FULL}INTERREX_SEED={seed} "
+        f"pytest tests/api-trial/test_api_trial.py -k {binding}",
     ]
     if violations:
         pytest.fail("\n".join(report), pytrace=False)

@@ -83,6 +83,7 @@ def cluster(tmp_path_factory):
 
 
 @pytest.mark.parametrize("kind", ["redis", "postgres", "etcd", "cluster"])
+@pytest.mark.share("redis")
 def test_all_work_moves_after_a_kill_but_not_after_a_freeze(kind, redis, tmp_path, request):
     store, journal = request.getfixturevalue(kind), WorkJournal(tmp_path / "journal")
 
@@ -272,6 +273,7 @@ def recycle(workers, *sites):
     assert [pool.wait() for pool in pools] == [0] * len(sites)
 
 
+@pytest.mark.long
 def test_reports_end_after_ten_times_the_exits_that_a_process_remembers(redis, tmp_path):
     def is_quiet():
         before = publishes(redis)

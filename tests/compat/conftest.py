@@ -16,10 +16,6 @@ pytest.register_assert_rewrite(
 )
 
 
-def pytest_configure(config):
-    config.addinivalue_line("markers", "long: only `scripts/compat.sh all` runs it")
-
-
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
     """CI loads each kind of stored data as it was first written, and as the latest release writes

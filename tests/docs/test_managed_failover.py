@@ -217,7 +217,7 @@ class Shop(Deployment):
 
 @each_sequence
 @pytest.mark.parametrize("section", OWN_JOBS)
-@pytest.mark.share("Node.js-readonly-first", "FastAPI-readonly-first")
+@pytest.mark.share("FastAPI-readonly-first")
 def test_a_block_and_its_workers_resume(section, kinds, managed, tmp_path):
     with Shop(section, managed, tmp_path, OWN_ADDS[section]) as shop:
         shop.add_worker("node-worker", node_worker("invoices"))
@@ -250,7 +250,7 @@ def test_a_feed_resumes_without_the_settings(section, kinds, managed, tmp_path):
 @each_sequence
 # A busy worker first notices a failover when it acknowledges a task, and an idle one when it polls.
 @pytest.mark.parametrize("task_seconds", [0.1, 1], ids=["idle", "busy"])
-@pytest.mark.share("busy-readonly-first")
+@pytest.mark.long
 def test_celery_resumes(task_seconds, kinds, managed, tmp_path):
     edits = LINKS_OFF["Celery"] | {
         "sleep(0.1)": f"sleep({task_seconds})",
@@ -343,6 +343,7 @@ queue.add('welcome', {}).then(() => process.exit());
 
 
 @pytest.mark.parametrize("kind", ["bull", "bullmq", "python"])
+@pytest.mark.share("bullmq")
 def test_a_worker_resumes_if_its_connections_time_out_in_turn(kind, managed, tmp_path):
     """It finishes a job on one silent connection, and then waits for the next on the other."""
     subprocess.run([ROOT / "nestjs-module/smoke/locked.sh", "../../tests/nest-apps/12"], check=True)

@@ -134,6 +134,7 @@ def test_every_application_compiles_with_default_settings(nest: Nest) -> None:
 
 
 @pytest.mark.timeout(300)
+@pytest.mark.long
 def test_and_with_strict_ones(nest: Nest) -> None:
     assert nest.compile("--noEmit", "--strict", "--exactOptionalPropertyTypes") == ""
 
@@ -141,6 +142,9 @@ def test_and_with_strict_ones(nest: Nest) -> None:
 @pytest.mark.parametrize("sent", [signal.SIGTERM, signal.SIGINT], ids=lambda sent: sent.name)
 @pytest.mark.parametrize("name", RUNNABLE)
 @pytest.mark.usefixtures("database")
+@pytest.mark.share(
+    "12-docs/guides/bull.md: In NestJS-SIGTERM", "12-docs/languages/nestjs.md: NestJS-SIGINT"
+)
 def test_an_application_ends_at_a_signal_and_gives_its_leadership_up(
     nest: Nest, name: str, sent: signal.Signals, shared_redis: RedisServer, tmp_path: pathlib.Path
 ) -> None:

@@ -302,6 +302,7 @@ def test_the_job_runs_and_an_order_is_queued(section, own_redis, tmp_path):
         assert "Traceback" not in site.output()
 
 
+@pytest.mark.share("postgres")
 def test_the_commands_for_trying_it(store, tmp_path):
     table = (ROOT / PRODUCTION).read_text().partition("## Trying it")[2].partition("\n## ")[0]
     run, show, check = re.findall(r"(?m)^\| [^|]+ \| `([^`]+)`", table)
@@ -366,7 +367,7 @@ def test_node_exits_while_redis_does_not_answer(own_redis, tmp_path):
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", FAULTS)
-@pytest.mark.share("Node.js", "FastAPI")
+@pytest.mark.share("FastAPI")
 def test_a_tick_survives_a_deploy_and_a_crash(section, own_redis, tmp_path):
     with Deployment(section, own_redis, tmp_path, FAULTS[section] | SMALL_QUEUE[section]) as site:
         leader = site.start()
@@ -396,7 +397,7 @@ def pooled_postgres():
 @pytest.mark.parametrize(
     ("section", "is_pooled"), [*((section, False) for section in FAULTS), ("Node.js", True)]
 )
-@pytest.mark.share("NestJS-False", "Node.js-True")
+@pytest.mark.share("Node.js-True")
 def test_a_tick_survives_those_faults_on_postgres(section, is_pooled, pooled_postgres, tmp_path):
     with Deployment(section, pooled_postgres, tmp_path, FAULTS[section]) as site:
         if is_pooled:
@@ -414,7 +415,7 @@ def test_a_tick_survives_those_faults_on_postgres(section, is_pooled, pooled_pos
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", FAULTS)
-@pytest.mark.share("redis-NestJS", "postgres-FastAPI")
+@pytest.mark.share("redis-NestJS")
 def test_a_tick_survives_a_downtime_that_outlasts_its_grace(section, store, tmp_path):
     due = int(time.time() + LIMIT)
     edits = {"0 3 * * *": time.strftime("%S %M %H * * *", time.gmtime(due))}
@@ -431,7 +432,7 @@ def test_a_tick_survives_a_downtime_that_outlasts_its_grace(section, store, tmp_
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", FAULTS)
-@pytest.mark.share("postgres-Node.js", "redis-FastAPI")
+@pytest.mark.share("postgres-FastAPI")
 def test_the_job_goes_on_after_a_hang(section, store, tmp_path):
     """A short limit stands for the default of a day, which tests/sim/ticks_limits.c waits for."""
     edits = {
@@ -463,7 +464,7 @@ def test_a_run_continues_through_a_crash_of_postgres(own_postgres, tmp_path):
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", FAULTS)
-@pytest.mark.share("redis-Node.js", "postgres-FastAPI")
+@pytest.mark.share("redis-Node.js")
 def test_a_tick_survives_a_restart_that_outlasts_the_next_tick(section, store, tmp_path):
     edits = {old: new.replace("< 3", "< 2") for old, new in FAULTS[section].items()}
     with Deployment(section, store, tmp_path, edits) as site:
@@ -477,7 +478,7 @@ def test_a_tick_survives_a_restart_that_outlasts_the_next_tick(section, store, t
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", BACKLOGS)
-@pytest.mark.share("postgres-Node.js", "redis-FastAPI")
+@pytest.mark.share("postgres-Node.js")
 def test_waiting_ticks_survive_a_rolling_deploy(section, store, tmp_path):
     with Deployment(section, store, tmp_path, BACKLOGS[section]) as site:
         old = site.start(HANGS="1")
@@ -496,7 +497,7 @@ def test_waiting_ticks_survive_a_rolling_deploy(section, store, tmp_path):
 @pytest.mark.parametrize("grace", [20, 60])
 @pytest.mark.parametrize("end", [stop, kill])
 @pytest.mark.parametrize("section", BACKLOGS)
-@pytest.mark.share("redis-Node.js-kill-20", "postgres-FastAPI-stop-60")
+@pytest.mark.share("redis-Node.js-kill-20")
 def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, store, tmp_path):
     edits = {
         old: re.sub("(grace.*)2", rf"\g<1>{grace}", new) for old, new in BACKLOGS[section].items()
@@ -513,7 +514,7 @@ def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, store, tmp_
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", BACKLOGS)
 @pytest.mark.parametrize("blocks", [False, True])
-@pytest.mark.share("postgres-False-Node.js", "redis-True-FastAPI")
+@pytest.mark.share("redis-True-FastAPI")
 def test_waiting_ticks_survive_a_start_while_the_store_is_down(blocks, section, store, tmp_path):
     edits = {old: new for old, new in BACKLOGS[section].items() if "grace" not in new}
     edits |= BLOCKS_WHEN_ELECTED[section] if blocks else {}
@@ -568,7 +569,7 @@ def test_a_task_survives_a_crash_and_a_hang(own_redis, tmp_path):
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", ["NestJS", "FastAPI", "Celery"])
-@pytest.mark.share("Celery")
+@pytest.mark.long
 def test_the_newest_instance_succeeds_a_leader_that_stops(section, own_redis, tmp_path):
     name = "billing-beat" if section == "Celery" else "billing"
     with Deployment(section, own_redis, tmp_path) as site:
@@ -614,6 +615,7 @@ def test_beside_the_sidecar_a_killed_run_is_repeated_without_a_lease(own_redis, 
 
 
 @pytest.mark.timeout(300)
+@pytest.mark.long
 def test_a_rolling_deploy_removes_the_fast_takeover_of_the_feed(own_redis, tmp_path):
     edits = {
         "maxWaiting:": "takeover: process.env.TAKEOVER, maxWaiting:",

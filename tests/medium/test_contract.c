@@ -193,12 +193,13 @@ static bool print_passes(const bool ran[STORES_MAX], const unsigned passes[STORE
     return good;
 }
 
-/* CI runs one of the imitations of hosted services, and a full run all three. */
+/* CI runs one of the imitations of hosted services, and leaves TLS to test_tls.c. A full run has all. */
 static bool is_in_share(const char *name)
 {
     const char *tests = getenv("INTERREX_TESTS");
     return (tests && strcmp(tests, "all") == 0) ||
-           (strcmp(name, "cloud") != 0 && strcmp(name, "hosted_postgres") != 0);
+           (strcmp(name, "cloud") != 0 && strcmp(name, "hosted_postgres") != 0 &&
+            strcmp(name, "rediss") != 0);
 }
 
 /* All media, or the one that is named. */

@@ -20,9 +20,9 @@ from private_servers import PostgresServer, RedisServer, eventually
 MEMBER = pathlib.Path(__file__).with_name("beside_plain_member.py")
 HOSTS = {"plain": "plain", "a": "ours", "b": "ours", "c": "ours"}
 PATIENCE = 90
-CASES = [("celery", "oldest"), ("apscheduler", "newest")]
+CASES = [("apscheduler", "newest")]
 if os.environ.get("INTERREX_TESTS") == "all":
-    CASES += [("celery", "newest"), ("apscheduler", "oldest")]
+    CASES += [("apscheduler", "oldest"), ("celery", "oldest"), ("celery", "newest")]
     CASES += [("django", "oldest"), ("django", "newest")]
 RELEASES = [
     {"kept": 4, "removed": 8, "disabled": 8, "moved": 2},

@@ -121,8 +121,10 @@ static void every_rule_is_needed(void **state)
         const sim_wish wish = {.servers = NOTICED[i].servers,
                                .takeover = IRX_TAKEOVER_SAFE,
                                .without = UINT32_C(1) << NOTICED[i].rule};
-        /* About one run in 40,000 needs this rule, so the search begins near one. */
-        const uint64_t skipped = NOTICED[i].rule == IRX_MAJORITY_CONFIRMED ? 84500 : 0;
+        /* Only one run in thousands needs these two rules, so the search begins near one. */
+        const uint64_t skipped = NOTICED[i].rule == IRX_MAJORITY_CONFIRMED   ? 84500
+                                 : NOTICED[i].rule == IRX_MAJORITY_GIVE_BACK ? 3650
+                                                                             : 0;
         uint64_t seed = find_failure_after(skipped, wish, 8000, &report);
         print_message("left out: %s: %s (seed %llu)\n", sim_invariant_word(report.failed),
                       report.failure, (unsigned long long)seed);

@@ -1,8 +1,9 @@
-"""The pytest hook by which CI runs a fixed share of a test's cases. INTERREX_TESTS=all runs all.
+"""The pytest hook by which CI runs a fixed share of the cases. INTERREX_TESTS=all runs all.
 
-A test that takes every backend from a common fixture runs on Redis and on one other, which its name
-selects. The C tests have the backends' contract, so here each backend need not meet each test.
-`@pytest.mark.share("redis-Node.js")` names the ids of any other share.
+A test that takes every backend from a common fixture runs on one, which its name selects: on Redis
+for half of the tests. The C tests have the backends' contract, so here each backend need not meet
+each test. `@pytest.mark.share("redis-Node.js")` names the ids of any other share, and
+`@pytest.mark.long` leaves a test out. No file is left out whole.
 """
 
 import collections
@@ -28,18 +29,23 @@ def by_backend(cases, fixture):
     for case in cases:
         others = {name: repr(it) for name, it in case.callspec.params.items() if name != fixture}
         rows[tuple(others.items())].append(case)
-    turn = zlib.crc32(cases[0].originalname.encode())
+    first_turn = zlib.crc32(cases[0].originalname.encode())
     share = []
-    for number, row in enumerate(rows.values(), turn):
+    for turn, row in enumerate(rows.values(), first_turn):
         on_redis = [it for it in row if it.callspec.params[fixture] in ("redis", "redis lease")]
-        if others := [case for case in row if case not in on_redis]:
-            share.append(others[number % len(others)])
-        share += on_redis
+        others = [case for case in row if case not in on_redis]
+        choices = (on_redis if turn % 2 else others) or row
+        share.append(choices[turn // 2 % len(choices)])
     return share
 
 
-def share_of(cases):
+def share_of(cases, is_selected):
+    if cases[0].get_closest_marker("long"):
+        return []
     if mark := cases[0].get_closest_marker("share"):
+        unknown = set(mark.args) - {case.callspec.id for case in cases}
+        if unknown and not is_selected:
+            raise pytest.UsageError(f"{cases[0].originalname} has no case {sorted(unknown)}")
         return [case for case in cases if case.callspec.id in mark.args] or cases
     fixture = backend_fixture(cases[0])
     return by_backend(cases, fixture) if fixture else cases
@@ -49,9 +55,12 @@ def share_of(cases):
 def pytest_collection_modifyitems(config, items):
     if os.environ.get("INTERREX_TESTS") == "all":
         return
+    is_selected = config.option.keyword or any("::" in word for word in config.args)
     tests = collections.defaultdict(list)
     for item in items:
         tests[item.nodeid.partition("[")[0]].append(item)
-    kept = {case for cases in tests.values() for case in share_of(cases)}
+    kept = {case for cases in tests.values() for case in share_of(cases, is_selected)}
+    files = {item.path for item in kept}
+    kept |= {item for item in items if item.path not in files}
     config.hook.pytest_deselected(items=[item for item in items if item not in kept])
     items[:] = [item for item in items if item in kept]

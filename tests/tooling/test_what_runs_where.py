@@ -49,7 +49,7 @@ def files_of(job):
         found = {name for name in repository_tests() if re.fullmatch(FOUND_BY[job.name], name)}
     else:
         # CTest calls a program area/topic, or area/topic_part. It names no file until it is built.
-        area, _, topic = job.name.partition("/")
+        area, _, topic = job.name.removeprefix("asan/").partition("/")
         stem = f"tests/{area}/{'fuzz' if area == 'fuzz' else 'test'}_"
         found = {f"{stem}{topic}.c"}
         if job.ctest and job.full_command()[-1] in (topic.rpartition("_")[2], "false"):
@@ -60,9 +60,10 @@ def files_of(job):
 
 @functools.cache
 def planned(*suites, tests=""):
-    """The test files of one run of test.sh. Those that it runs over another build do not count."""
+    """The test files of one run of test.sh. Those over a build that CI lacks do not count."""
     plan = output_of("scripts/test.sh", "--plan", *suites, INTERREX_TESTS=tests)
-    plan = re.sub(r"(?m)^\w+\t(asan|tsan|portable|published)/.*\n", "", plan)
+    plan = re.sub(r"(?m)^\w+\t(tsan|portable|published)/.*\n", "", plan)
+    plan = plan.replace("\tbuild/asan\t", "\tbuild\t")  # it has the same tests, and may not exist
     with pytest.MonkeyPatch.context() as patch:
         patch.chdir(ROOT)
         return {name for job in read_plan(plan, "") for name in files_of(job)} & repository_tests()
@@ -104,7 +105,8 @@ def test_a_full_run_adds_no_file_to_the_suites_of_ci():
 def test_the_table_lists_exactly_the_suites_that_ci_omits():
     def job_names(*suites):
         plan = output_of("scripts/test.sh", "--plan", *suites, INTERREX_TESTS="")
-        return set(re.findall(r"(?m)^(?:job\t[^\t]+|ctest\t[^\t]*(?:\t[^\t]+){3})", plan))
+        # CI leaves some of the C tests to their build under ASan, so theirs is told by its job.
+        return set(re.findall(r"(?m)^(?:job\t[^\t]+|ctest\t[^\t]+(?:\t[^\t]+){3})", plan))
 
     in_ci = set().union(*(job_names(*words) for words in runs_of_ci()))
     assert {suite for suite in SUITES if job_names(suite) - in_ci} == suites_outside_ci()

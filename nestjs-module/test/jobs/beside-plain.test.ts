@@ -40,6 +40,8 @@ const STORES: Record<string, () => Promise<Store>> = {
   etcd: () => support('etcd').startEtcd(),
 };
 
+const SHARE: Record<string, string> = { Redis: 'oldest', PostgreSQL: 'newest' };
+
 const now = () => Date.now() / 1000;
 
 /** After `start`, up to and including `end`. */
@@ -155,6 +157,7 @@ describe('@LeaderCron on three instances', () => {
     const trials: (() => Promise<void>)[] = [];
     for (const [kind, start] of Object.entries(STORES)) {
       for (const successor of ['oldest', 'newest'] as const) {
+        if (!support('share').IN_FULL && SHARE[kind] !== successor) continue;
         const store = await start();
         stores.push(store);
         trials.push(() => compare(store, successor, `${kind}, ${successor}`));

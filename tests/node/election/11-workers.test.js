@@ -12,6 +12,7 @@ const { file: addonFile } = require('../../../bindings/node/native/native.js');
 const { run } = require('../support/child.js');
 const { freshName, next, started, until } = require('../support/elections.js');
 const { onEveryMedium } = require('../support/media.js');
+const { IN_FULL } = require('../support/share.js');
 
 const entry = JSON.stringify(
   path.join(__dirname, '..', '..', '..', 'bindings', 'node', 'index.js'),
@@ -122,7 +123,7 @@ it('a worker may be terminated while it opens an election', async (t) => {
     parentPort.postMessage(0);
     for (const kept = []; ; ) kept.push(new Election(settings));`;
   // Only some of them are hit inside the addon's constructor.
-  for (let round = 0; round < 100; round++) {
+  for (let round = 0; round < (IN_FULL ? 100 : 30); round++) {
     const worker = work(t, { name: freshName(), url: 'memory:' }, source);
     await next(worker, 'message');
     await sleep(round % 5);

@@ -8,7 +8,7 @@ const { Trial, startInstance } = require('../../sources/property/trial.js');
 const { upTo } = require('../support/feeds.js');
 const { startRedis } = require('../support/redis.js');
 
-const share = process.env.INTERREX_TESTS === 'all' ? '1-300' : '1-10';
+const share = process.env.INTERREX_TESTS === 'all' ? '1-300' : '1-5';
 const [first, last = first] = (process.env.INTERREX_SEEDS ?? share).split('-').map(Number);
 
 describe('every entry has one job, or the feed says why not', { concurrency: true }, () => {

@@ -17,6 +17,7 @@ const { run } = require('../support/child.js');
 const { freshName, isStopped, open, started, until } = require('../support/elections.js');
 const { onMedia, onMedium } = require('../support/media.js');
 const { startNode, startRedis } = require('../support/redis.js');
+const { oneOf } = require('../support/share.js');
 
 const never = () => assert.fail('it must not run');
 const PATIENT = { heartbeat: 100, timeout: 60_000 };
@@ -111,7 +112,7 @@ async function hold(election, key) {
   return held;
 }
 
-onMedia(['redis', 'postgres', 'local'], (place, medium) => {
+onMedia(oneOf(['redis', 'postgres', 'local'], 'redis'), (place, medium) => {
   const options = () => ({ name: freshName(), url: place.url, ...PATIENT });
 
   it('callers in three processes lose no update, and leave nothing in the store', async (t) => {
@@ -188,7 +189,7 @@ onMedia(['redis', 'postgres', 'local'], (place, medium) => {
   }
 });
 
-onMedia(['redis', 'postgres'], (place) => {
+onMedia(oneOf(['redis', 'postgres']), (place) => {
   const options = () => ({ name: freshName(), url: place.url, ...PATIENT });
 
   it('a frozen holder is replaced, told, and fenced off', async (t) => {

@@ -10,6 +10,7 @@ const { TestElection } = require('interrex/testing');
 const { freshName, started, until } = require('../support/elections.js');
 const { onMedia } = require('../support/media.js');
 const { startProxy } = require('../support/proxy.js');
+const { oneOf } = require('../support/share.js');
 
 /** @import { Election } from 'interrex' */
 
@@ -41,7 +42,7 @@ async function takesItsOwn(election) {
   assert.deepEqual(await election.runOnce('report', 1, run, ALONE), { value: true });
 }
 
-onMedia(['redis', 'postgres', 'local'], (place) => {
+onMedia(oneOf(['redis', 'postgres', 'local'], 'redis'), (place) => {
   const options = () => ({ name: freshName(), url: place.url, ...PATIENT });
 
   it("a run takes its name's lock with that key's token, and the job keeps it", async (t) => {

@@ -8,6 +8,7 @@ const { Election } = require('interrex');
 const { freshName, leading, started, until } = require('../support/elections.js');
 const { run } = require('../support/child.js');
 const { onEveryMedium, onMedium } = require('../support/media.js');
+const { IN_FULL } = require('../support/share.js');
 
 /** The library's own async resources that exist, as the hook of `jest --detectOpenHandles` counts them. */
 function watchResources(t) {
@@ -47,10 +48,11 @@ onMedium('memory', (place) => {
     assert.equal(open.size, 0);
   });
 
-  it('thousands that came and went leave little behind: V8 knows what they hold', async (t) => {
-    const child = run(
-      t,
-      `const { Election } = require('interrex');
+  if (IN_FULL) {
+    it('thousands that came and went leave little behind: V8 knows what they hold', async (t) => {
+      const child = run(
+        t,
+        `const { Election } = require('interrex');
        (async () => {
          const before = process.memoryUsage.rss();
          for (let i = 0; i < 12_000; i++) {
@@ -60,10 +62,11 @@ onMedium('memory', (place) => {
          }
          console.log('grown by', process.memoryUsage.rss() - before);
        })();`,
-    );
-    const grown = Number(await child.line('grown by', 600_000)); // minutes under Wine
-    assert.ok(grown < 200e6, `${Math.round(grown / 1e6)} MB`);
-  });
+      );
+      const grown = Number(await child.line('grown by', 600_000)); // minutes under Wine
+      assert.ok(grown < 200e6, `${Math.round(grown / 1e6)} MB`);
+    });
+  }
 
   it('a start that fails leaves no open handle', async (t) => {
     const open = watchResources(t);

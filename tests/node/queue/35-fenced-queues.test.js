@@ -10,6 +10,7 @@ const { startRedis } = require('../support/redis.js');
 const { COPIES, Redis, load } = require('../queues/libraries.js');
 const { frozenAt } = require('../queues/members.js');
 const { play } = require('../queues/rounds.js');
+const { IN_FULL } = require('../support/share.js');
 
 let server;
 let redis;
@@ -257,7 +258,7 @@ for (const copy of COPIES) {
       assert.throws(() => resourceOf(queueOf(null)), { ...CONFIG, message: /not fenced/ });
     });
 
-    if (!copy.endsWith('-first')) {
+    if (IN_FULL ? !copy.endsWith('-first') : copy === 'bullmq-6') {
       it('killed, stopped, cut off: nothing lost, nothing doubled, nothing stale', async (t) => {
         const { jobs, ...counts } = await play(t, { copy, rounds: 6 });
         assert.ok(jobs > 0);

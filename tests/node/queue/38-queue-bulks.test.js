@@ -8,6 +8,7 @@ const { freshName, leading, namesOf } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
 const { Redis, load } = require('../queues/libraries.js');
 const { SHARE, countOf, frozenAt } = require('../queues/members.js');
+const { IN_FULL } = require('../support/share.js');
 
 let server;
 let redis;
@@ -136,7 +137,7 @@ for (const copy of SHARE) {
       assert.equal(await countOf(queue), 10_002);
     });
 
-    if (process.env.INTERREX_TESTS === 'all' ? !copy.endsWith('-first') : copy === 'bullmq-6') {
+    if (IN_FULL && !copy.endsWith('-first')) {
       it('100,000 jobs in chunks leave the leader on the same Redis in office', async (t) => {
         const leader = await leading(t, { name: freshName(), url: server.url });
         const queue = queueOf(t, leader, { chunk: 1000 });

@@ -5,10 +5,10 @@ const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { after, before, describe } = require('node:test');
-const { crc32 } = require('node:zlib');
 const { startEtcd } = require('./etcd.js');
 const { startPostgres } = require('./postgres.js');
 const { startRedis } = require('./redis.js');
+const { oneOf } = require('./share.js');
 
 const MEDIA = {
   async memory() {
@@ -48,14 +48,7 @@ function onEvery(media, body, concurrency = 1) {
   }
 }
 
-let turn = crc32(path.basename(process.argv[1] ?? ''));
-
-/** Redis and one other, which changes with the file and the group. INTERREX_TESTS=all keeps all. */
-function share(media) {
-  if (process.env.INTERREX_TESTS === 'all') return media;
-  const others = media.filter((medium) => medium !== 'redis');
-  return ['redis', others[turn++ % others.length]];
-}
+const share = (media) => oneOf(media, 'redis');
 
 module.exports = {
   onEveryMedium: (body) => onEvery(share(Object.keys(MEDIA)), body),

@@ -83,6 +83,7 @@ def test_three_languages_are_one_election(processes: Processes, saves: bool) -> 
 
 
 @pytest.mark.parametrize("example", ["http/leader.mjs", "streams/leader.py"])
+@pytest.mark.share("streams/leader.py")
 def test_the_count_goes_on_after_all_were_killed(processes: Processes, example: str) -> None:
     processes.plan([processes.command(example)] * 3)
     term = 0

@@ -61,6 +61,7 @@ class Interrupted(Exception):
 
 
 @pytest.mark.parametrize("seconds", [0.0003, 0.001, 0.004])
+@pytest.mark.share("0.001")
 def test_what_others_wait_for_is_not_lost(name, seconds, monkeypatch):
     """The thread that drains is interrupted all the time, wherever it is."""
     # In a finaliser as well, where nobody can take what the handler raises.

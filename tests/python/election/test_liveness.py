@@ -98,6 +98,7 @@ PLACES = ["redis", "postgres", "local", "redis quorum", "etcd", "peers", "redis+
 
 
 @pytest.mark.parametrize("urls", PLACES, indirect=True)
+@pytest.mark.share("redis", "etcd", "peers")
 def test_silent_standbys_leave_the_list_and_return(request, programs, name, urls):
     protocol = "quorum" if "redis quorum" in request.node.name else "lease"
     own = Election(name, label="own", url=urls[0], protocol=protocol, **PACE)
@@ -119,6 +120,7 @@ def test_silent_standbys_leave_the_list_and_return(request, programs, name, urls
 
 
 @pytest.mark.parametrize("urls", [it for it in PLACES if it != "local"], indirect=True)
+@pytest.mark.share("postgres", "redis quorum")
 def test_leaders_that_stay_frozen_leave_the_list(request, programs, name, urls):
     protocol = "quorum" if "redis quorum" in request.node.name else "lease"
     own = Election(name, label="own", url=urls[0], protocol=protocol, candidate=False, **PACE)

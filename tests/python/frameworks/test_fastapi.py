@@ -110,6 +110,7 @@ SERVERS["gunicorn"] += ["-k", "uvicorn.workers.UvicornWorker"]
 
 
 @pytest.mark.parametrize("command", SERVERS.values(), ids=SERVERS)
+@pytest.mark.share("uvicorn")
 def test_of_three_workers_one_leads(command, shared_redis, tmp_path):
     shared_redis.call("FLUSHALL")
     with Server(tmp_path, shared_redis.url, *command) as server:

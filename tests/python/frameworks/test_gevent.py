@@ -168,6 +168,7 @@ IN_OUR_GREENLETS = {
 
 
 @pytest.mark.parametrize("where", IN_OUR_GREENLETS)
+@pytest.mark.share("job", "poll")
 def test_what_a_signal_handler_raises_in_our_greenlets_reaches_the_main_one(programs, name, where):
     code = PATCHED + SIGNALLED.replace("{statement}", IN_OUR_GREENLETS[where])
     exits = programs(code, "memory:", name, str(signal.SIGTERM.value))

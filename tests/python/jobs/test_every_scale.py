@@ -51,6 +51,7 @@ async def tick_thrice(election):
 
 
 @pytest.mark.parametrize("idle_period", [YEAR_S, "0 0 29 2 *"])
+@pytest.mark.share("0 0 29 2 *")
 async def test_a_new_job_and_its_ticks_visit_no_idle_job(name, idle_period):
     async with asyncio.timeout(90), aio.Election(name, url="memory:", **LASTING) as election:
         await election.wait_leader()

@@ -72,6 +72,7 @@ def group(request, stack, tmp_path):
         yield group
 
 
+@pytest.mark.share("far Redis", "pooler")
 def test_members_that_stay_frozen_lose_their_partitions_and_get_a_share_on_return(group):
     for label in "abcd":
         group.add(label)

@@ -8,7 +8,6 @@ const path = require('node:path');
 const { test } = require('node:test');
 const { until } = require('./support/instance.js');
 const { Site } = require('./support/site.js');
-const { IN_FULL } = require('../node/support/share.js');
 
 const NAMES = fs
   .readdirSync(path.join(__dirname, 'shop/features'))
@@ -48,7 +47,7 @@ async function killTheLeader(site) {
 async function deploy(site) {
   site.load.phase = 'deploy';
   const old = new Set(site.serving);
-  while (old.size > (IN_FULL ? 0 : 1)) {
+  while (old.size > 0) {
     await site.start();
     // Stopping the leader first is the worst order, with the most handovers.
     const leader = await site.leader();

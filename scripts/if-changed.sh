@@ -13,5 +13,7 @@ if_changed() {
     sums=$(sha256sum "$@") || return
     [ "${INTERREX_TESTS:-}" = all ] || sums=$(grep -vxFf "$passed" <<<"$sums") || return $(($? > 1)) # 1: all have passed
     mapfile -t files < <(cut -c 67- <<<"$sums")
-    "${command[@]}" "${files[@]}" && echo "$sums" >>"$passed"
+    "${command[@]}" "${files[@]}" || return
+    # A file that was saved meanwhile may not have been read as it was.
+    comm -12 <(sort <<<"$sums") <(sha256sum "${files[@]}" | sort) >>"$passed"
 }

@@ -17,7 +17,7 @@ eslint)
     patterns=('*.'{js,cjs,mjs,ts,cts,mts})
     ;;
 prettier)
-    rules=(.prettierrc .prettierignore .editorconfig package-lock.json) options=(--log-level warn --check --ignore-unknown)
+    rules=(.prettierrc .prettierignore .gitignore .editorconfig package-lock.json) options=(--log-level warn --check --ignore-unknown)
     patterns=('*')
     ;;
 *) echo "lint-files: there is no linter $1" >&2 && exit 2 ;;

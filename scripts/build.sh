@@ -23,13 +23,15 @@ nest_module() {
     echo "$want" >"$stamp"
 }
 
-python_path() { python -c "import sysconfig; print(sysconfig.get_path('$1'))"; }
+python_path() { step "find Python's $1 folder" python -c "import sysconfig; print(sysconfig.get_path('$1'))"; }
 
 echo 'build: C library and bindings'
+python_headers=$(python_path include)
+python_packages=$(python_path purelib)
+node_headers=$(step 'find the headers of Node.js' node -p 'path.resolve(process.execPath, "../../include/node")')
 # The demo's set-up has no cmocka.
 step 'configure the build' configure build -DINTERREX_BUILD_TESTS="$(pkg-config cmocka 2>/dev/null && echo ON || echo OFF)" \
-    -DINTERREX_NODE_HEADERS="$(node -p 'path.resolve(process.execPath, "../../include/node")')" \
-    -DINTERREX_PYTHON_HEADERS="$(python_path include)"
+    -DINTERREX_NODE_HEADERS="$node_headers" -DINTERREX_PYTHON_HEADERS="$python_headers"
 step 'build the Nest module' nest_module &
 nest=$!
 step 'compile the C library and the bindings' compile build "$@" &
@@ -38,6 +40,6 @@ wait $! || status=$?
 wait $nest || status=$?
 
 # In .venv, `import interrex` and the command are those of this checkout.
-echo "$root/bindings/python" >"$(python_path purelib)/interrex.pth"
+echo "$root/bindings/python" >"$python_packages/interrex.pth"
 ln -sf ../../build/interrex .venv/bin/interrex
 exit $status

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -93,3 +94,28 @@ def test_a_step_that_crashes_is_named(checkout, crashing, step):
         assert ended.returncode == 134
     else:
         assert (ended.returncode, named) == (0, [])
+
+
+def test_a_build_whose_python_crashes_says_so(checkout):
+    program(checkout / ".toolchain/bin/python", "kill -ABRT $$")
+    ended = subprocess.run([checkout / "scripts/build.sh"], capture_output=True, text=True)
+    assert ended.returncode == 134
+    assert "build: could not find Python's include folder (exit status 134)" in ended.stderr
+
+
+def test_an_interrupted_installation_is_finished_before_the_next(checkout):
+    """The programs are imitations, and apt's policy files lie in the test's folder."""
+    script = checkout / "scripts/bootstrap.sh"
+    script.write_text(re.sub(r"=/(usr/sbin|etc)/", f"={checkout}/", script.read_text()))
+    programs = {
+        "id": "echo 0",
+        "dpkg-query": "true",
+        "dpkg": "touch configured",
+        "apt-get": 'test "$1" = update || test -e configured',
+    }
+    for name, text in (WORKING | {f".toolchain/bin/{k}": v for k, v in programs.items()}).items():
+        program(checkout / name, text)
+    variables = os.environ | {"INTERREX_PACKAGES": "nest"}
+    ended = subprocess.run([script, "--packages"], env=variables, capture_output=True, text=True)
+    assert (ended.returncode, ended.stderr) == (0, "")
+    assert "apt-get install make" in ended.stdout

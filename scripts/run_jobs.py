@@ -109,6 +109,8 @@ def run(jobs: list[Job], running: dict[int, Job]) -> None:
             job.passed = status == 0
             results.record(job.name, job.log, job.passed)
             if not job.passed:
+                with contextlib.suppress(ProcessLookupError):
+                    os.killpg(pid, signal.SIGKILL)  # what it has left would disturb its second run
                 print(job.log.read_text(errors="replace"))
             took, cpu = time.monotonic() - job.began, usage.ru_utime + usage.ru_stime
             verdict = "ok" if job.passed else "not ok"

@@ -46,6 +46,12 @@ def test_nothing_starts_beside_a_job_that_runs_again(run):
     assert (status, ran[4:]) == (0, ["one", "ended", "later", "two", "ended"])
 
 
+def test_what_a_failed_job_has_left_running_is_ended(run):
+    leaves_a_lock = "touch failed; exec 9>lock; flock 9; sleep 60 & exit 1"
+    status, _, ran = run(job=f"test -e failed || {{ {leaves_a_lock}; }}; flock -w 20 lock true")
+    assert (status, ran) == (0, ["job", "job"])
+
+
 def test_a_second_failure_fails_the_run_and_ends_the_repeats(run):
     status, output, ran = run(broken="false", flaky=FAILS_ONCE)
     assert (status, ran) == (1, ["broken", "flaky", "broken"])
@@ -88,7 +94,7 @@ def test_the_files_of_a_group_share_processes_and_can_be_chosen():
 
 def test_ci_repeats_no_trial_simulation_sanitizer_or_linter(monkeypatch):
     monkeypatch.chdir(ROOT)
-    plan = subprocess.check_output(["scripts/test.sh", "--plan", "ci"], text=True)
+    plan = subprocess.check_output(["scripts/test.sh", "--plan", "ci", "c"], text=True)
     # The sanitizers' build may not be configured, and has the same tests.
     jobs = read_plan(plan.replace("\tbuild/asan\t", "\tbuild\t"), "")
     repeated = {job.name for job in jobs if job.may_run_again}

@@ -38,6 +38,7 @@ c_tests() {
 . scripts/cmake.sh
 . scripts/suites.sh
 suites=() is_dry=
+if [ "${1:-}" = --help ]; then sed -n '2,5s/^# //p' scripts/test.sh && exit; fi
 if [ "${1:-}" = --plan ]; then is_dry=1 && shift; fi
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
     suites+=("$1")

@@ -200,11 +200,14 @@ describe('a steady leader', () => {
       const leader = await leading(t, { ...options, url: `redis://127.0.0.1:${proxy.port}` });
       const standby = await started(t, options);
       const leadership = await leader.whenLeader();
-      proxy.silence();
-      const failed = assert.rejects(leader.publish(1), {
+      // An earlier cut could catch a renewal, behind which the value would never be sent.
+      const cut = Promise.withResolvers();
+      proxy.watch((request) => request.includes('the last value') && cut.resolve(proxy.silence()));
+      const failed = assert.rejects(leader.publish('the last value'), {
         code: 'UNREACHABLE',
         message: /may have been written/,
       });
+      await cut.promise;
       await store.restart(() => {});
       assert.ok((await standby.whenLeader()).term > leadership.term);
       assert.equal(leadership.check(), false);

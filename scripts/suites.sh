@@ -75,7 +75,7 @@ suite_lint() {
 
 suite_c() {
     prepare scripts/build.sh
-    c_tests '' build "${c_left_out:-^$}" "$(share "INTERREX_SEEDS=${INTERREX_SEEDS:-30}" env)" "${limited[@]}"
+    c_tests '' build "${c_left_out:-^$}" "$(share "INTERREX_SEEDS=${INTERREX_SEEDS:-10}" env)" "${limited[@]}"
 }
 
 # Two suites need these packages, and two installations at once would collide.
@@ -308,6 +308,7 @@ not_in_asan="engine/|chaos/|sim/(several|preferences|partitions|changes|seeds|ti
 
 suite_asan() {
     under_asan "^($not_in_asan)"
+    early asan/runtime/{preference,job_takeover} asan/medium/peers # they mostly wait, and would be the last to end
     heavy valgrind "${offline[@]}" scripts/valgrind.sh
 }
 

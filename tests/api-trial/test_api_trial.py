@@ -50,6 +50,13 @@ def seeds() -> range:
     return range(first, first + int(os.environ.get("INTERREX_SEEDS", count)))
 
 
+def cases() -> list[tuple[str, int]]:
+    """In CI the two Python APIs take turns, since they share most of their code."""
+    if IN_FULL or "INTERREX_SEED" in os.environ:
+        return [(binding, seed) for binding in MEMBERS for seed in seeds()]
+    return [(it, seed) for seed in seeds() for it in ("node", ("asyncio", "threads")[seed % 2])]
+
+
 class Member:
     """A member's process. Its output goes to files, so that it never waits for a reader."""
 
@@ -115,8 +122,7 @@ def postgres() -> Iterator[PostgresServer]:
 
 
 @pytest.mark.timeout(3 * LIMIT)
-@pytest.mark.parametrize("seed", seeds())
-@pytest.mark.parametrize("binding", MEMBERS)
+@pytest.mark.parametrize(("binding", "seed"), cases())
 def test_random_calls(binding, seed, redis, postgres, tmp_path):
     # A seed that is repeated alone must find the stores as it did after other seeds.
     assert redis.call("FLUSHALL") == "+OK"

@@ -235,7 +235,7 @@ def test_a_block_and_its_workers_resume(section, kinds, managed, tmp_path):
 
 @each_sequence
 @pytest.mark.parametrize("section", OWN_JOBS)
-@pytest.mark.share("Node.js-readonly-first")
+@pytest.mark.long
 def test_a_feed_resumes_without_the_settings(section, kinds, managed, tmp_path):
     settings, default = (NODE_SETTINGS, "")
     if section == "FastAPI":

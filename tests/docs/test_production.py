@@ -464,7 +464,7 @@ def test_a_run_continues_through_a_crash_of_postgres(own_postgres, tmp_path):
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", FAULTS)
-@pytest.mark.share("redis-Node.js")
+@pytest.mark.long
 def test_a_tick_survives_a_restart_that_outlasts_the_next_tick(section, store, tmp_path):
     edits = {old: new.replace("< 3", "< 2") for old, new in FAULTS[section].items()}
     with Deployment(section, store, tmp_path, edits) as site:
@@ -514,7 +514,7 @@ def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, store, tmp_
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", BACKLOGS)
 @pytest.mark.parametrize("blocks", [False, True])
-@pytest.mark.share("redis-True-FastAPI")
+@pytest.mark.long
 def test_waiting_ticks_survive_a_start_while_the_store_is_down(blocks, section, store, tmp_path):
     edits = {old: new for old, new in BACKLOGS[section].items() if "grace" not in new}
     edits |= BLOCKS_WHEN_ELECTED[section] if blocks else {}
@@ -545,6 +545,7 @@ def test_waiting_ticks_are_reported_if_a_restart_outlasts_their_grace(own_redis,
 
 
 @pytest.mark.timeout(300)
+@pytest.mark.long
 def test_a_deploy_during_a_retry_delay_moves_the_leadership_once(own_redis, tmp_path):
     with Deployment("Node.js", own_redis, tmp_path, RETRY_DELAY) as site:
         old = site.start(THROWS="1")
@@ -593,6 +594,7 @@ def test_the_newest_instance_succeeds_a_leader_that_stops(section, own_redis, tm
         assert operator.leader.id == newest
 
 
+@pytest.mark.long
 def test_beside_the_sidecar_a_killed_run_is_repeated_without_a_lease(own_redis, tmp_path):
     edits = {
         "setTimeout(100,": "setTimeout(attempt < 2 ? 600_000 : 0,",

@@ -9,6 +9,7 @@ const { describe, it } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { promisify } = require('node:util');
 const { Site } = require('./site.js');
+const { oneOf } = require('../node/support/share.js');
 
 const PAGE = readFileSync(`${__dirname}/../../docs/stores/redis.md`, 'utf8');
 const SECTION = PAGE.split('### Planned failovers')[1].split('\n## ')[0];
@@ -79,7 +80,7 @@ function assertEachOrderRanOnce({ acknowledged, ran }) {
 }
 
 describe('the steps of a planned failover', { concurrency: 3 }, () => {
-  for (const language of ['Node.js', 'Python'])
+  for (const language of oneOf(['Node.js', 'Python']))
     it(`lose no order and disturb no scheduled run, in ${language}`, async (t) => {
       const site = new Site();
       await site.startServers(t);

@@ -41,7 +41,7 @@ from trial import Trial  # noqa: E402
 
 FOLDER = TESTS.parent / "build/recipes"
 TICKS = 505  # on each of the two stores
-SHARE, SHARE_FAULTS = 5, 3
+SHARE, SHARE_FAULTS = 3, 5
 # A stall takes over two minutes, so it has trials of its own, which run side by side.
 STALLING = ["runOnce, Node.js", "@LeaderCron", "Celery beat", "APScheduler, memory"]
 IS_ALL = os.environ.get("INTERREX_TESTS") == "all"

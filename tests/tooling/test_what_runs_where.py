@@ -11,7 +11,7 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "scripts"))
-from job_plan import read_plan  # noqa: E402
+from job_plan import ctest_list, read_plan  # noqa: E402
 
 SUITES = set(re.findall(r"(?m)^suite_(\w+)\(", (ROOT / "scripts/suites.sh").read_text()))
 # Wider than what the suites look for, so that a file with another convention's name is noticed.
@@ -52,7 +52,8 @@ def files_of(job):
         area, _, topic = job.name.removeprefix("asan/").partition("/")
         stem = f"tests/{area}/{'fuzz' if area == 'fuzz' else 'test'}_"
         found = {f"{stem}{topic}.c"}
-        if job.ctest and job.full_command()[-1] in (topic.rpartition("_")[2], "false"):
+        listed = job.ctest and ctest_list(job.ctest[0])[job.ctest[1]].get("command", ["unbuilt"])
+        if listed and listed[-1] in (topic.rpartition("_")[2], "unbuilt"):
             found.add(f"{stem}{topic.rpartition('_')[0]}.c")
     compiled = re.compile(r"^\.test/(.*)\.js$")
     return found | {compiled.sub(r"nestjs-module/test/\1.ts", word) for word in job.command}

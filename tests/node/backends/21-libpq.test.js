@@ -10,6 +10,7 @@ const { describe, it } = require('node:test');
 const { run } = require('../support/child.js');
 const { freshName, leading, open } = require('../support/elections.js');
 const { trouble, withServer } = require('../support/postgres.js');
+const { itInFull } = require('../support/share.js');
 
 // A published addon contains libpq, and so knows its version before any election.
 const IS_BUNDLED = Boolean(require('interrex').versions.libpq);
@@ -82,7 +83,7 @@ describe('TLS inside Node, which has an OpenSSL of its own', () => {
     assert.deepEqual(strange, []);
   });
 
-  it('goes on beside the TLS of Node, hundreds of times, in several threads', async (t) => {
+  itInFull('goes on beside the TLS of Node, hundreds of times, in several threads', async (t) => {
     const child = run(
       t,
       `const { Worker, isMainThread, workerData, parentPort } = require('node:worker_threads');

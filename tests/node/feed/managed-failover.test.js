@@ -11,6 +11,7 @@ const { freshName, started, until } = require('../support/elections.js');
 const { drive, upTo } = require('../support/feeds.js');
 const { startManagedRedis } = require('../support/managed.js');
 const { startNode, startRedis } = require('../support/redis.js');
+const { IN_FULL } = require('../support/share.js');
 
 const PYTHON = `
 import asyncio, logging, sys
@@ -52,7 +53,7 @@ const FEEDS = {
     return () => stop().then(() => client.destroy());
   },
 };
-for (const copy of COPIES.filter((it) => !it.endsWith('first')))
+for (const copy of IN_FULL ? COPIES.filter((it) => !it.endsWith('first')) : ['bullmq-6'])
   FEEDS[copy] = (t, place, warnings) =>
     startFeed(t, copy, { host: '127.0.0.1', port: place.port }, place, warnings);
 

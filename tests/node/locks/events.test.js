@@ -10,6 +10,7 @@ const { LIMIT_MS, freshName, started, until } = require('../support/elections.js
 const { STORES } = require('../support/maintenance.js');
 const { startPostgres } = require('../support/postgres.js');
 const { startProxy } = require('../support/proxy.js');
+const { IN_FULL } = require('../support/share.js');
 
 const HOUR = 3_600_000;
 const WAITER = `
@@ -68,12 +69,14 @@ async function pooler() {
   return { server, url: server.poolerUrl, stop: () => server.stop() };
 }
 
-for (const [kind, start, inspect] of [
+const KINDS = [
   ['redis', STORES.redis, inRedis],
-  ['cluster', STORES.cluster, inRedis],
-  ['postgres', STORES.postgres, inPostgres],
   ['pooler', pooler, inPostgres],
-]) {
+];
+if (IN_FULL)
+  KINDS.push(['cluster', STORES.cluster, inRedis], ['postgres', STORES.postgres, inPostgres]);
+
+for (const [kind, start, inspect] of KINDS) {
   describe(`${kind}:`, () => {
     let store, stored;
     before(async () => {

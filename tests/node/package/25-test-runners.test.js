@@ -8,7 +8,7 @@ const { Election } = require('interrex');
 const { freshName, leading, started, until } = require('../support/elections.js');
 const { run } = require('../support/child.js');
 const { onEveryMedium, onMedium } = require('../support/media.js');
-const { IN_FULL } = require('../support/share.js');
+const { itInFull } = require('../support/share.js');
 
 /** The library's own async resources that exist, as the hook of `jest --detectOpenHandles` counts them. */
 function watchResources(t) {
@@ -48,8 +48,9 @@ onMedium('memory', (place) => {
     assert.equal(open.size, 0);
   });
 
-  if (IN_FULL) {
-    it('thousands that came and went leave little behind: V8 knows what they hold', async (t) => {
+  itInFull(
+    'thousands that came and went leave little behind: V8 knows what they hold',
+    async (t) => {
       const child = run(
         t,
         `const { Election } = require('interrex');
@@ -65,8 +66,8 @@ onMedium('memory', (place) => {
       );
       const grown = Number(await child.line('grown by', 600_000)); // minutes under Wine
       assert.ok(grown < 200e6, `${Math.round(grown / 1e6)} MB`);
-    });
-  }
+    },
+  );
 
   it('a start that fails leaves no open handle', async (t) => {
     const open = watchResources(t);

@@ -65,6 +65,7 @@ def processes(tmp_path: pathlib.Path) -> Iterator[Processes]:
 
 
 @pytest.mark.parametrize("saves", [False, True], ids=["forgetting", "saving"])
+@pytest.mark.share("saving")
 def test_three_languages_are_one_election(processes: Processes, saves: bool) -> None:
     state = processes.directory / "state"
     more = [str(state)] if saves else []

@@ -30,6 +30,7 @@ def test_a_distant_successor_wins_over_a_near_standby(request, backend, name):
 
 @pytest.mark.parametrize("backend", ["redis", "postgres"])
 @pytest.mark.parametrize("preference", [{"successor": "newest"}, {"priority": 1}], ids=str)
+@pytest.mark.share("{'priority': 1}-redis", "{'successor': 'newest'}-postgres")
 def test_a_distant_preferred_candidate_succeeds_a_leader_that_stops(
     request, backend, preference, name
 ):

@@ -72,6 +72,7 @@ def test_whoever_waits_gives_way(programs, shared_redis, name):
     assert program.finish() == "stopped stopped"
 
 
+@pytest.mark.long
 def test_signals_are_what_they_are_to_threads(programs, shared_redis, name):
     """Ctrl-C ends a wait, and a handler stops the election that is waited for."""
 

@@ -87,6 +87,7 @@ def test_one_of_all_workers_leads(name, shared_redis, serve, tmp_path):
         eventually(lambda: len(workers()) == 5 and first not in workers())
 
 
+@pytest.mark.long
 def test_workers_serve_while_the_store_is_down_and_join_later(
     name, own_redis, shared_redis, serve, tmp_path
 ):

@@ -32,6 +32,7 @@ def is_listening(port):
 
 
 @pytest.mark.parametrize("server", SERVERS)
+@pytest.mark.share("uvicorn", "prefork")
 def test_a_warm_shutdown_fails_nothing(server, name, shared_redis, tmp_path):
     (command, count), port = SERVERS[server], free_port()
     steps, log = tmp_path / "steps", tmp_path / "log"

@@ -153,6 +153,7 @@ class Sent:
         eventually(lambda: sum(s == beat.pid for s, _, _ in self()) >= before + TASKS)
 
 
+@pytest.mark.long
 def test_a_beat_that_lost_redis_or_was_paused_sends_nothing_more(own_redis, tmp_path):
     wire = Wire(own_redis.port)
     sent = Sent(own_redis)

@@ -170,6 +170,7 @@ def test_frozen_members_with_another_list_block_nobody_and_stop_on_return(
     group.expect(after=2)
 
 
+@pytest.mark.long
 def test_with_newest_a_deploy_moves_each_partition_once(stack, tmp_path, own_redis):
     group = Importers(stack, tmp_path, own_redis.url, 12)
     members = list("abc")

@@ -53,8 +53,10 @@ list(TRANSFORM flags_all REPLACE "^[a-z]+ +" "")
 file(GLOB addon_sources CONFIGURE_DEPENDS "${root}/bindings/node/native/*.cc")
 published_module(interrex "${CMAKE_BINARY_DIR}/node"
                  "napi_register_module_v1;node_api_module_get_api_version_v1" ${addon_sources})
-# Most of the time goes into napi.h, which one translation unit reads once.
-set_target_properties(interrex PROPERTIES SUFFIX .node UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+# Most of the time goes into napi.h, which one translation unit reads once. CMake would keep each file that it scans
+# for C++ modules apart.
+set_target_properties(interrex PROPERTIES SUFFIX .node UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0
+                                          UNITY_BUILD_RELOCATABLE ON CXX_SCAN_FOR_MODULES OFF)
 target_compile_options(interrex PRIVATE ${flags_all} -fexceptions)
 target_compile_definitions(interrex PRIVATE NAPI_VERSION=8 NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS)
 target_include_directories(interrex SYSTEM PRIVATE "${root}/third_party/node-addon-api"

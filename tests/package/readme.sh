@@ -64,6 +64,8 @@ claim 'make add' user interrex "$(printed 'make add')"
 [ "$failed" = 0 ] || exit
 cp "$work/said" "$work/output"
 claim 'it shows its progress' grep -q 'Interrex 60%' "$work/output"
+claim 'it compiles the addon as one unit, which is much quicker' user interrex \
+    'test "$(find build/packages/native/CMakeFiles/interrex.dir -name "*.o" | wc -l)" = 1'
 claim "its addon needs no libstdc++, which may be older on a colleague's machine" user shop \
     'readelf -d node_modules/interrex/prebuilds/*/interrex.node | grep NEEDED >../needed; ! grep stdc++ ../needed'
 claim 'its Nest module equals the one whose types were checked' diff -r nestjs-module/dist "$home/shop/node_modules/@interrex/nestjs/dist"

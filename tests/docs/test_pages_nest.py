@@ -18,7 +18,8 @@ from conftest import RedisServer
 from deploy import assert_survives_deploy, with_work
 from pages import PRODUCER_GUIDE, ROOT, applications, producer_table, run_to_its_end
 
-NESTS = ["10", "11", "12"] if os.environ.get("INTERREX_TESTS") == "all" else ["12"]
+IN_FULL = os.environ.get("INTERREX_TESTS") == "all"
+NESTS = ["10", "11", "12"] if IN_FULL else ["12"]
 APPLICATIONS = applications()
 RUNNABLE = [name for name, files in APPLICATIONS.items() if "main.ts" in files]
 TESTS = [
@@ -170,7 +171,12 @@ def test_an_application_ends_at_a_signal_and_gives_its_leadership_up(
     assert ("no longer the leader: stopped" in output) == ("@OnDefeated" in source)
 
 
-@pytest.mark.parametrize("name", [name for name in APPLICATIONS if name not in dict(TESTS)])
+# Other tests of CI run the applications of these pages, under faults.
+RUN_ELSEWHERE = () if IN_FULL else ("README.md: ", "docs/guides/bull.md: In ")
+WORKING = [name for name in APPLICATIONS if name not in dict(TESTS)]
+
+
+@pytest.mark.parametrize("name", [name for name in WORKING if not name.startswith(RUN_ELSEWHERE)])
 @pytest.mark.usefixtures("database")
 def test_an_application_does_its_work(
     nest: Nest, name: str, shared_redis: RedisServer, tmp_path: pathlib.Path

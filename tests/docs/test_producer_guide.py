@@ -387,6 +387,7 @@ class Producers(Site):
 
 
 @pytest.mark.timeout(600)
+@pytest.mark.long
 def test_the_producer_of_the_readme_gives_each_item_one_job(own_redis, tmp_path):
     own_redis.keep_writes()
     files = applications()["README.md: A queue producer in NestJS"] | {"main.ts": README_MAIN}

@@ -9,6 +9,7 @@ const { drained, joined, spread } = require('../support/groups.js');
 const { Site, numbered } = require('../support/keys.js');
 const { onMedia, onMedium } = require('../support/media.js');
 const { startProxy } = require('../support/proxy.js');
+const { oneOf } = require('../support/share.js');
 
 const TIMING = { heartbeat: 1000, timeout: 15_000 };
 const upTo = (count) => [...Array(count).keys()];
@@ -20,7 +21,7 @@ async function distantUrl(t, { url, server }) {
   return url.replace(`:${server.port}`, `:${port}`);
 }
 
-onMedia(['postgres', 'etcd'], (place) => {
+onMedia(oneOf(['postgres', 'etcd']), (place) => {
   it('a burst of calls shares messages, and each runs once across a handover', async (t) => {
     const options = { ...TIMING, name: freshName() };
     const first = await leading(t, { ...options, url: await distantUrl(t, place) });

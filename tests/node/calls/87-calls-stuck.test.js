@@ -6,6 +6,7 @@ const { it } = require('node:test');
 const { freshName, leading, namesOf, started, until } = require('../support/elections.js');
 const { onMedia } = require('../support/media.js');
 const { startProxy } = require('../support/proxy.js');
+const { oneOf } = require('../support/share.js');
 
 /** @param {{ url: string, server: { port: number } }} place */
 function cases(place) {
@@ -40,4 +41,4 @@ function cases(place) {
   });
 }
 
-onMedia(['redis', 'postgres'], cases, 3);
+onMedia(oneOf(['redis', 'postgres']), cases, 3);

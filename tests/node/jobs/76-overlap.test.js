@@ -10,6 +10,7 @@ const { it } = require('node:test');
 const { run } = require('../support/child.js');
 const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
 const { onMedia } = require('../support/media.js');
+const { oneOf } = require('../support/share.js');
 const { TestElection } = require('interrex/testing');
 
 const never = () => assert.fail('it must not run');
@@ -31,7 +32,7 @@ const RUNNER = `
   };
   election.start().then(() => election.runOnce('export', 1, work, settings.options));`;
 
-onMedia(['redis', 'postgres'], (place) => {
+onMedia(oneOf(['redis', 'postgres']), (place) => {
   async function handOver(t, overlap) {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-overlap-'));
     t.after(() => fs.rmSync(directory, { recursive: true }));

@@ -8,6 +8,7 @@ const { Registry } = require('prom-client');
 const { freshName, until } = require('../support/elections.js');
 const { drained, joined, open } = require('../support/groups.js');
 const { onMedia } = require('../support/media.js');
+const { oneOf } = require('../support/share.js');
 
 /** A call of owned() would count as a handler. */
 const ownedBy = (group) => group.toJSON().owned;
@@ -115,4 +116,4 @@ function tests(place) {
   });
 }
 
-onMedia(['redis', 'memory', 'postgres'], tests, 8);
+onMedia(oneOf(['redis', 'memory', 'postgres']), tests, 8);

@@ -1,19 +1,22 @@
 """Builds the previous release.
 
 CI does this on every change, so it compiles as little as it can: only the parts that a test asks
-for, without optimization, and through ccache.
+for, and of those only the files whose objects the checkout's own build has not left in ccache.
 """
 
 import fcntl
 import json
+import os
 import shutil
 
-from .releases import PREVIOUS, ROOT, extract, run
+from .releases import HERE, PREVIOUS, ROOT, extract, run
 
 TREE = ROOT / "build/releases" / PREVIOUS
 NEST = TREE / "nestjs-module"
 # Reading the types of other packages would be most of the compiler's work.
 TRANSPILE = ["tsc", "--noCheck", "--noResolve", "--declaration", "false", "--types", "null"]
+# ccache runs the prefix only after a miss, and must not store that object under the usual flags.
+ON_A_MISS = {"CCACHE_PREFIX": str(HERE / "unoptimized.sh"), "CCACHE_READONLY_DIRECT": "1"}
 
 
 def link(path, target):
@@ -33,11 +36,13 @@ def unpack():
 
 
 def compile_targets(targets):
+    """The cache is only hit with the same flags and relative paths as in this checkout."""
     options = (ROOT / "build/.options").read_text().replace(f"={ROOT}/", f"={TREE}/").split()
     options.append("-DINTERREX_BUILD_TESTS=OFF")
-    options += [f"-DCMAKE_{language}_FLAGS_RELWITHDEBINFO=-O0" for language in ("C", "CXX")]
+    if not shutil.which("ccache"):
+        options += [f"-DCMAKE_{language}_FLAGS_RELWITHDEBINFO=-O0" for language in ("C", "CXX")]
     script = f'. scripts/cmake.sh && configure build "$@" && compile build {targets}'
-    run("bash", "-c", script, "bash", *options, cwd=TREE)
+    run("bash", "-c", script, "bash", *options, cwd=TREE, env=os.environ | ON_A_MISS)
 
 
 def compile_nest():

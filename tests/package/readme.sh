@@ -71,7 +71,7 @@ claim "its addon needs no libstdc++, which may be older on a colleague's machine
 claim 'its Nest module equals the one whose types were checked' diff -r nestjs-module/dist "$home/shop/node_modules/@interrex/nestjs/dist"
 claim 'the queue packages' user shop "$(inline 'npm install @nestjs/bullmq')"
 claim "the producer's module" user shop "$(inline 'npx nest generate module reminders'); cp ../producer.ts $(inline src/reminders)"
-[ "${INTERREX_TESTS:-}" != all ] || claim 'the producer compiles without the scheduler' user shop "$(inline 'npm run build')"
+claim 'the producer compiles without the scheduler' user shop "$(inline 'npm run build')"
 claim 'the scheduler' user shop "$(inline 'npm install @nestjs/schedule')"
 claim "the job's module" user shop "$(inline 'npx nest generate module billing'); cp ../cron.ts $(inline src/billing)"
 claim 'the application compiles' user shop "$(inline 'npm run build')"

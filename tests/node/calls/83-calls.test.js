@@ -11,7 +11,7 @@ const { acquainted, freshName, open, started, until } = require('../support/elec
 const { onEveryMedium, onMedia, onMedium } = require('../support/media.js');
 const { startProxy } = require('../support/proxy.js');
 const { freePort } = require('../support/redis.js');
-const { oneOf } = require('../support/share.js');
+const { IN_FULL } = require('../support/share.js');
 
 const aborted = (signal) => (signal.aborted ? null : once(signal, 'abort'));
 const failureOf = (promise) => promise.then(assert.fail, (error) => error);
@@ -326,7 +326,7 @@ const LEADER = `
   election.handle('block', () => (console.log('blocks'), Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)));
   election.start().then(() => election.whenLeader()).then(() => console.log('leads'));`;
 
-onMedia(oneOf(['local', 'redis', 'postgres', 'etcd']), (place, medium) => {
+onMedia(IN_FULL ? ['local', 'redis', 'postgres', 'etcd'] : ['redis'], (place, medium) => {
   async function beside(t, more) {
     const options = { name: freshName(), url: place.url, heartbeat: 100, timeout: 2000, ...more };
     const leader = run(t, LEADER, options);

@@ -14,7 +14,6 @@ const { freePort, startRedis } = require('../support/redis.js');
 const { Cluster, Redis, createClient, load } = require('../queues/libraries.js');
 const { frozenAt, leadAgain } = require('../queues/members.js');
 const { play } = require('../queues/rounds.js');
-const { itInFull } = require('../support/share.js');
 
 const FENCED = { code: 'FENCED' };
 
@@ -264,7 +263,7 @@ it('a version that is not known is refused, and so is one that adds otherwise', 
   assert.throws(() => leader.fence(worker), { ...CONFIG, message: /not a Queue or FlowProducer/ });
 });
 
-itInFull('what is fenced keeps its type', async () => {
+it('what is fenced keeps its type', async () => {
   const tsc = require.resolve('typescript/bin/tsc');
   const project = path.join(__dirname, '..', 'queues');
   const { stdout } = await promisify(execFile)(process.execPath, [tsc, '-p', project]).catch(

@@ -31,7 +31,7 @@ docs: build ## the manual and the API references as a searchable site, in build/
 CI_TOOLS = valgrind clang-tidy-22 shellcheck libfaketime
 TOOLS = $(CI_TOOLS) spin clang-22 libclang-rt-22-dev
 
-test: build ## linters and the quick tests of every language; FEATURE=locks runs all tests of one feature, and MORE=1 all of CI
+test: build ## linters and the quick tests of every language; FEATURE=locks runs the test files of one feature, and MORE=1 all of CI
 	@$(if $(MORE),scripts/bootstrap.sh $(CI_TOOLS))
 	@scripts/test.sh $(if $(FEATURE),feature,$(if $(MORE),ci,quick))
 

@@ -8,6 +8,7 @@ if_changed() {
     shift
     while [ "$1" != -- ]; do command+=("$1") && shift; done
     mkdir -p "$passed"
+    find "$passed" -ignore_readdir_race -type f -mtime +30 -delete # each change of the rules leaves a file behind
     passed+=/$(sha256sum <<<"$rules ${command[*]}" | cut -c -32)
     touch "$passed"
     sums=$(sha256sum "$@") || return

@@ -41,3 +41,14 @@ def test_content_that_was_replaced_during_a_check_has_not_passed(lint, tmp_path)
     assert lint(before="echo good >a") == (0, ["a", "b"])
     (tmp_path / "a").write_text("bad")
     assert lint() == (1, ["a"])
+
+
+def test_the_verdicts_of_rules_unused_for_a_month_are_removed(lint, tmp_path):
+    verdicts = tmp_path / "interrex/linted"
+    lint(rules="former")
+    (former,) = verdicts.iterdir()
+    lint(rules="recent")
+    (recent,) = set(verdicts.iterdir()) - {former}
+    os.utime(former, (0, 0))
+    lint()
+    assert (former.exists(), recent.exists()) == (False, True)

@@ -143,8 +143,12 @@ static int look_and_ask(cli_arguments *arguments, irx_call call, const char *job
     call.timeout_ms = cli_call_wait(arguments, IRX_CALL_DEFAULT_MS);
     int status = CLI_USAGE;
     irx_election *election = call.timeout_ms > 0 ? cli_look(arguments, &status) : NULL;
-    if (election && cli_is_needed(arguments, election, tick, &status)) {
-        status = check_members(election, call.key) ? ask(election, &call, job, tick) : CLI_USAGE;
+    if (election) {
+        status = job ? cli_unmask_job(arguments, CLI_RUN_NOW, election) : CLI_DONE;
+    }
+    if (election && status == CLI_DONE && cli_is_needed(arguments, election, tick, &status)) {
+        const char *whole = job ? arguments->given[CLI_RUN_NOW] : NULL;
+        status = check_members(election, call.key) ? ask(election, &call, whole, tick) : CLI_USAGE;
         /* With --if-needed, the exit status does not tell whether a run has started. */
         const bool tells = irx__terminal_is_present() || arguments->given[CLI_IF_NEEDED];
         if (job && status == CLI_DONE && tells) {

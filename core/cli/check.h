@@ -17,7 +17,7 @@ typedef struct cli_checked {
     irx__problems removed;
 } cli_checked;
 
-/* What is known of an expected job or feed. Of several answers for one name, the highest counts. */
+/* What is known of an expected job, poll or feed. Of several answers for one name, the highest counts. */
 typedef enum cli_presence {
     CLI_WORK_UNRECORDED,  /* no job or feed has this name */
     CLI_WORK_UNREAD,      /* the store does not answer */
@@ -36,7 +36,9 @@ typedef struct cli_expected {
     cli_presence presence;
     const cli_checked *where; /* that answer's election */
     bool is_feed;
-    int64_t since_ms; /* Unix time of its absence */
+    bool is_poll;
+    int64_t paused_ms; /* Unix time of a pause that seems forgotten; 0: none */
+    int64_t since_ms;  /* Unix time of its absence */
 } cli_expected;
 
 /* expected_watch.c: fills one item for each --expect. It waits while a deploy may explain an absence. */

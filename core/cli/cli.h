@@ -205,6 +205,10 @@ int cli_call_failed(const irx_event *answer);
 /* jobs.c: waits until the job ledger is read. Returns the exit status; a failure was reported. */
 int cli_read_ledger(irx_election *election);
 
+/* masked_job.c: if the option names a job as a status page shows it, with masked credentials, gives it the
+ * job's whole name. Returns the exit status; a failure was reported. */
+int cli_unmask_job(cli_arguments *arguments, cli_key key, irx_election *election);
+
 /* needed.c: whether jobs or resign is to act, given --if-needed. `tick` is that of --run. If not, that was
  * reported, and *exit_status is set. */
 bool cli_is_needed(const cli_arguments *arguments, irx_election *election, int64_t tick,

@@ -54,8 +54,9 @@ static void add_unrecorded(cli_checked *all, size_t count, const cli_expected *i
     }
     irx__problems_add(
         &all->problems, IRX__MISSING_WORK, it->name, it->since_ms, IRX__REMEDY(place, "members"),
-        "No job or feed \"%s\" is recorded in %s. Known names%s: %s%s. Correct the name, or deploy "
-        "an instance that has it. Polls and loops are never recorded. %s. The command lists the "
+        "No job, poll or feed \"%s\" is recorded in %s. Known names%s: %s%s. Correct the name, or "
+        "deploy "
+        "an instance that has it. Loops are never recorded. %s. The command lists the "
         "instances.",
         it->name, count > 1 ? "any of these elections" : "this election",
         has_all_feeds ? "" : ", apart from unlisted feeds",
@@ -129,8 +130,10 @@ static void report(cli_checked *all, size_t count, const cli_expected *it, cli_p
         cause = "no instance owns it. Start or deploy one that has it, " DEPLOY_OR_DROP;
         break;
     case CLI_WORK_UNSCHEDULED:
-        cause = "no instance schedules it as a candidate. Start or deploy one that has "
-                "it, " DEPLOY_OR_DROP;
+        cause = it->is_poll
+                    ? "the leader does not have it. Give it to every candidate, " DEPLOY_OR_DROP
+                    : "no instance schedules it as a candidate. Start or deploy one that has "
+                      "it, " DEPLOY_OR_DROP;
         break;
     case CLI_WORK_UNDECLARED:
         cli_say("cannot tell whether an instance has the job \"%s\": it is recorded without a "
@@ -146,11 +149,20 @@ static void report(cli_checked *all, size_t count, const cli_expected *it, cli_p
     case CLI_WORK_UNCONFIRMED:
     case CLI_WORK_PRESENT: break;
     }
+    const char *kind = it->is_feed ? "feed" : it->is_poll ? "poll" : "job";
     if (cause) {
         irx__problems_add(
             &c->problems, IRX__MISSING_WORK, it->name, it->since_ms, IRX__REMEDY(&place, "members"),
-            "The expected %s \"%s\" does not run: %s. The command lists the instances.",
-            it->is_feed ? "feed" : "job", it->name, cause);
+            "The expected %s \"%s\" does not run: %s. The command lists the instances.", kind,
+            it->name, cause);
+    } else if (it->paused_ms > 0) {
+        irx__problems_add(
+            &c->problems, IRX__MISSING_WORK, it->name, it->paused_ms,
+            IRX__REMEDY(&place, "jobs", "--resume", it->name),
+            "The expected %s \"%s\" has been paused for over a day, without an end. "
+            "If that is meant, give the pause one with --until, or drop the --expect. "
+            "The command ends the pause.",
+            kind, it->name);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "cli/check.h"
 #include "features/jobs/jobs.h"
 #include "features/problems/problem_rules.h"
+#include "features/work/declared_work.h"
 #include "os/clock.h"
 #include "runtime/view.h"
 
@@ -13,7 +14,8 @@ enum {
     LOOK_MS = 200,
     ABSENT_MS = IRX__LEADERLESS_MS,
     UNTOLD_MS = ABSENT_MS + 15000, /* the members take 10 s to list their jobs to a new leader */
-    UNMARKED_MS = 190000           /* a steady leader marks an overdue job within three minutes */
+    FORGOTTEN_PAUSE_MS = 24 * 3600000,
+    UNMARKED_MS = 190000 /* a steady leader marks an overdue job within three minutes */
 };
 
 /* ---- one look -------------------------------------------------------------------------------- */
@@ -99,9 +101,38 @@ static cli_presence presence_of_job(const search *s, const irx__tick_record *rec
     return may_await_mark(s, record) ? CLI_WORK_UNMARKED : CLI_WORK_UNSCHEDULED;
 }
 
+static cli_presence presence_of_poll(const search *s, const irx__tick_record *record)
+{
+    if (s->leader < CLI_WORK_UNCONFIRMED || record->is_led || record->is_listed) {
+        return s->leader;
+    }
+    return record->is_unscheduled ? CLI_WORK_UNSCHEDULED : CLI_WORK_UNTOLD;
+}
+
 static void offer_job(void *argument, const char *job, const irx__tick_record *record)
 {
-    offer(argument, job, (cli_expected){.presence = presence_of_job(argument, record)});
+    const search *s = argument;
+    const bool is_forgotten = irx__job_open_pause_ms(record) >= FORGOTTEN_PAUSE_MS;
+    const cli_expected answer = {
+        .presence = record->poll_name ? presence_of_poll(s, record) : presence_of_job(s, record),
+        .is_poll = record->poll_name,
+        .paused_ms = is_forgotten ? record->pause.began_ms : 0,
+    };
+    for (size_t i = 0; i < s->checked->arguments->expected_count; i++) {
+        if (irx__job_is_named(job, record, s->found[i].name)) {
+            offer(s, s->found[i].name, answer);
+        }
+    }
+}
+
+/* A poll has no record under a leader of version 0.10, or on a backend without a ledger. */
+static bool leader_lists(irx_election *election, const char *name)
+{
+    irx__election_lock(election);
+    const irx__work_list list = irx__declared_work_of_leader(election);
+    irx__election_unlock(election);
+    return list.count <= IRX__WORK_LISTED_MAX &&
+           !irx__work_list_lacks(&list, irx__work_digest(name));
 }
 
 static void offer_feed(const search *s, cli_observer *feed)
@@ -123,8 +154,11 @@ static void look(cli_expected *found, cli_checked *c)
                 elected_ms_of(c->election)};
     irx__jobs_each(c->election, offer_job, &s);
     for (size_t i = 0; i < c->arguments->expected_count; i++) {
-        if (irx__jobs_standby_has(c->election, found[i].name)) {
-            offer(&s, found[i].name, (cli_expected){.presence = s.leader});
+        const bool is_unrecorded = found[i].presence == CLI_WORK_UNRECORDED;
+        if (irx__jobs_standby_has(c->election, found[i].name) ||
+            (is_unrecorded && leader_lists(c->election, found[i].name))) {
+            offer(&s, found[i].name,
+                  (cli_expected){.presence = s.leader, .paused_ms = found[i].paused_ms});
         }
     }
     for (cli_observer *feed = c->feeds; feed; feed = feed->next) {
@@ -176,7 +210,8 @@ static void look_at_all(cli_expected *expected, cli_checked *all, size_t count)
     }
     for (size_t i = 0; i < arguments->expected_count; i++) {
         if (expected[i].presence < CLI_WORK_UNDECLARED) {
-            expected[i] = (cli_expected){arguments->expected[i], least, all, false, 0};
+            expected[i] =
+                (cli_expected){.name = arguments->expected[i], .presence = least, .where = all};
         }
     }
     for (size_t i = 0; i < count; i++) {

@@ -46,6 +46,7 @@ typedef struct table {
     size_t count;
     bool has_run;         /* in progress, as far as the ledger knows */
     bool was_interrupted; /* a former leader may still be running it */
+    bool is_job;          /* and not only a poll, whose record does not show a short pass */
     int width;            /* of the names; 0: tabs */
 } table;
 
@@ -53,8 +54,9 @@ static void measure(void *argument, const char *job, const irx__tick_record *rec
 {
     table *t = argument;
     const int width = (int)strnlen(job, NAME_WIDTH_MAX);
-    if (!t->wanted || strcmp(job, t->wanted) == 0) {
+    if (!t->wanted || irx__job_is_named(job, record, t->wanted)) {
         t->count++;
+        t->is_job = t->is_job || !record->poll_name;
         t->has_run = t->has_run || record->outcome == IRX_JOB_RUNNING ||
                      record->manual.outcome == IRX_JOB_RUNNING || record->open != IRX__NO_TICK;
         t->was_interrupted =
@@ -74,7 +76,7 @@ static void print_cells(const table *t, const char *const cells[6])
 {
     const int widths[] = {t->width, 24, 11, 9, 37, 0};
     for (int i = 0; i < 6; i++) {
-        char text[IRX_JOB_NAME_MAX + 1];
+        char text[sizeof IRX__POLL_PREFIX + IRX_JOB_NAME_MAX];
         snprintf(text, sizeof text, "%s", cells[i]);
         irx__make_printable(text);
         cli_print(stdout, "%-*s%s", t->width > 0 ? widths[i] : 0, text,
@@ -123,8 +125,17 @@ static void print_history(const table *t, const irx__tick_record *record)
     for (size_t i = IRX__GAPS_KEPT; i-- > 0;) {
         print_gap(t, &record->misses.gaps[i]);
     }
+    char at[IRX__TICK_TEXT_SIZE];
+    if (irx__job_is_paused(record)) {
+        cli_print(stdout, "%*s  paused since: %s\n", t->width, "",
+                  irx__tick_text(record->pause.began_ms, at));
+    }
+    if (record->poll_name && count > 0 && record->outcome != IRX_JOB_DONE) {
+        const int64_t success = irx__last_success(record);
+        cli_print(stdout, "%*s  last success: %s\n", t->width, "",
+                  success == IRX__NO_TICK ? "none" : irx__tick_text(success, at));
+    }
     if (failure) {
-        char at[IRX__TICK_TEXT_SIZE];
         cli_print(stdout, "%*s  last failure: %s on %s%s%s%s%s\n", t->width, "",
                   irx__tick_text(failure->at_ms, at), failure->runner, failure->name[0] ? ": " : "",
                   failure->name, failure->message[0] ? ": " : "", failure->message);
@@ -146,6 +157,9 @@ static void print_row(void *argument, const char *job, const irx__tick_record *r
                  until_ms > 0 ? irx__tick_text(until_ms, due) : "");
     } else if (record->is_unscheduled) {
         snprintf(next, sizeof next, "unscheduled");
+    } else if (record->poll.interval_ms > 0) {
+        snprintf(next, sizeof next, "poll every %gs%s", (double)record->poll.interval_ms / 1e3,
+                 record->poll.is_failing ? " (failing)" : "");
     } else if (irx__job_retry_ms(record) > 0) {
         snprintf(next, sizeof next, "%s (retry)", irx__tick_text(irx__job_retry_ms(record), due));
     } else if (record->next > 0) {
@@ -198,6 +212,7 @@ static int list(const cli_arguments *arguments, irx_election *election, table *t
 
 typedef struct change {
     const char *job; /* null: none */
+    cli_key key;
     irx_once_mode mode;
     int64_t until_ms;
 } change;
@@ -221,7 +236,7 @@ static bool read_change(const cli_arguments *arguments, change *wanted)
             return false;
         }
         if (job) {
-            *wanted = (change){job, changes[i].mode, 0};
+            *wanted = (change){job, changes[i].key, changes[i].mode, 0};
             first = name;
         }
     }
@@ -270,8 +285,12 @@ int cli_jobs(cli_arguments *arguments)
     if (!election) {
         return exit_status;
     }
-    table t = {.wanted = wanted.job};
     exit_status = cli_read_ledger(election);
+    if (exit_status == CLI_DONE && wanted.job) {
+        exit_status = cli_unmask_job(arguments, wanted.key, election);
+        wanted.job = arguments->given[wanted.key];
+    }
+    table t = {.wanted = wanted.job};
     irx__jobs_each(election, measure, &t);
     if (exit_status == CLI_DONE && !t.wanted) {
         irx_error conflict;
@@ -280,13 +299,13 @@ int cli_jobs(cli_arguments *arguments)
             cli_say_error(&conflict);
         }
     } else if (exit_status == CLI_DONE && t.count == 0) {
-        cli_say("no job is named \"%s\"; interrex jobs lists them", t.wanted);
+        cli_say("no job is named \"%s\", and no poll; interrex jobs lists them", t.wanted);
         exit_status = CLI_NOT_SO;
     } else if (exit_status == CLI_DONE &&
                cli_is_needed(arguments, election, IRX__NO_TICK, &exit_status)) {
         exit_status = ask(election, wanted.mode, wanted.job, wanted.until_ms);
         /* The request is made all the same, because it also drops a pending attempt. */
-        if (exit_status == CLI_DONE && wanted.mode == IRX_ONCE_ABORT && !t.has_run) {
+        if (exit_status == CLI_DONE && wanted.mode == IRX_ONCE_ABORT && t.is_job && !t.has_run) {
             cli_say("job \"%s\" is not running%s", t.wanted,
                     t.was_interrupted ? " on the leader; a former leader's run, if any, is aborted"
                                       : "");

@@ -16,7 +16,7 @@ const cli_verb cli_verbs[] = {
     {"check", CLI_CHECK, "[FEED]...", "list problems with the work, and their remedies", 0,
      INT32_MAX, cli_check},
     {"members", CLI_MEMBERS, "", "list the members", 0, 0, cli_members},
-    {"jobs", CLI_JOBS, "", "list the scheduled jobs, or run, pause or resume one", 0, 0, cli_jobs},
+    {"jobs", CLI_JOBS, "", "list the jobs and polls, or run, pause or resume one", 0, 0, cli_jobs},
     {"locks", CLI_LOCKS, "[KEY]", "show who holds a lock or each lock, or release one", 0, 1,
      cli_locks},
     {"feeds", CLI_FEEDS, "[FEED]", "show the feeds, or set the position of one", 0, 1, cli_feeds},

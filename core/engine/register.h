@@ -14,5 +14,7 @@ void irx__engine_recast(irx_engine *e, bool is_candidate, bool overtakes);
 void irx__engine_make_lock(irx_engine *e, bool is_ephemeral);
 /* Gives a stopped observer a row in the member table. */
 void irx__engine_show(irx_engine *e);
+/* An observer that the store notifies of changes then polls only a quarter as often. */
+void irx__engine_read_rarely(irx_engine *e, bool is_rare);
 
 #endif

@@ -259,6 +259,7 @@ struct irx_engine {
     bool is_lock;      /* see register.h */
     bool is_steady;    /* see steady.h */
     bool overtakes;    /* see register.h */
+    bool reads_rarely; /* likewise */
     bool is_answering; /* see postpone.h */
 
     /* what was told last */

@@ -95,6 +95,11 @@ void irx__engine_show(irx_engine *e)
     e->options.hidden = false;
 }
 
+void irx__engine_read_rarely(irx_engine *e, bool is_rare)
+{
+    e->reads_rarely = is_rare;
+}
+
 void irx__engine_prefer(irx_engine *e, irx__preference preference, bool is_candidate)
 {
     e->has_new_standing |=

@@ -5,7 +5,7 @@
 
 extern const irx__feature irx__calls_feature, irx__locks_feature, irx__lock_key_feature,
     irx__jobs_feature, irx__work_feature, irx__group_feature, irx__routes_feature,
-    irx__relay_feature;
+    irx__relay_feature, irx__adds_feature;
 
 int irx_election_open(irx_election **election, const char *url, const irx_options *options,
                       irx_error *error)
@@ -19,6 +19,7 @@ int irx_election_open(irx_election **election, const char *url, const irx_option
         [IRX__FEATURE_GROUP] = &irx__group_feature,
         [IRX__FEATURE_ROUTES] = &irx__routes_feature,
         [IRX__FEATURE_RELAY] = &irx__relay_feature,
+        [IRX__FEATURE_ADDS] = &irx__adds_feature,
     };
     const int failed = irx__election_open(election, url, options, table, error);
     if (!failed) {

@@ -9,7 +9,7 @@
 #include <ev.h>
 #include <stdatomic.h>
 
-enum { IRX__FEATURES_MAX = 8 };
+enum { IRX__FEATURES_MAX = 9 };
 
 /* What has happened to an election. A notice can come from within a step of the engine. */
 typedef enum irx__notice {

@@ -202,6 +202,11 @@ void irx__child_on_ready_lean(irx_election *e, uint32_t unread_kinds, void (*rea
     e->events.ready_argument = argument;
 }
 
+void irx__child_read_rarely(irx_election *e, bool is_rare)
+{
+    irx__engine_read_rarely(e->engine, is_rare);
+}
+
 void irx__child_recast(irx_election *e, irx__child_role role)
 {
     memcpy(e->meta, role.meta, role.meta_length);

@@ -274,6 +274,9 @@ typedef struct irx__child_role {
     size_t meta_length;
 } irx__child_role;
 
+/* As irx__engine_read_rarely. */
+void irx__child_read_rarely(irx_election *child, bool is_rare);
+
 /* The rest is for a child that is at rest, and prepares its next start. */
 void irx__child_recast(irx_election *child, irx__child_role role);
 void irx__child_forget_obstacles(irx_election *child);

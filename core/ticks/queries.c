@@ -1,5 +1,8 @@
 /* What other folders read from the job ledger. Nothing here changes it. */
-#include "ticks/rules/rules.h"
+#include "ticks/changes/changes.h"
+
+#include <inttypes.h>
+#include <stdio.h>
 
 /* ---- jobs ------------------------------------------------------------------------------------ */
 
@@ -16,6 +19,53 @@ static void show_interrupted(irx__tick_record *record, uint64_t leader_term)
     }
 }
 
+/* A leader of version 0.10 runs a poll without recording it, but lists it in its row. */
+static void show_who_has_poll(const irx__ticks *ticks, const irx__job *job,
+                              irx__tick_record *record)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    const bool is_recorded = record->poll.by == facts->leader_term;
+    record->is_led = facts->leader_term > 0 && irx__poll_is_run_by(record, facts->leader_term);
+    record->is_listed =
+        facts->leader_term > 0 && !is_recorded &&
+        !irx__work_list_lacks(&facts->leader_work, irx__work_digest(record->poll_name));
+    record->is_unscheduled = facts->leader_term > 0 && !record->is_led && !record->is_listed &&
+                             !(job->poll && job->poll->interval_ms > 0) &&
+                             (is_recorded || !ticks->listed.is_partial);
+    /* The successor takes the alarm over with its first write. */
+    record->poll.is_failing = record->poll.is_failing && !record->is_unscheduled &&
+                              record->poll.by + 1 >= facts->latest_term;
+}
+
+static void visit_poll(const irx__ticks *ticks, const irx__job *job, irx__tick_visit *visit,
+                       void *argument)
+{
+    irx__tick_record record = job->record;
+    irx__failure failure;
+    char schedule[48];
+    const irx__poll *own = job->poll;
+    if (own && ticks->facts.holds && own->term.token.term == ticks->facts.token.term) {
+        irx__poll_describe(own, &ticks->facts, &record);
+        failure = own->term.failure;
+        record.failure = failure.at_ms > 0 ? &failure : record.failure;
+    }
+    record.poll_name = irx__poll_name_of(job->name, &job->record);
+    show_who_has_poll(ticks, job, &record);
+    if (record.poll.interval_ms > 0) {
+        snprintf(schedule, sizeof schedule, "every %" PRId64 " ms", record.poll.interval_ms);
+        record.schedule = schedule;
+    }
+    if (record.poll.began_ms > 0 && record.is_led) {
+        record.success = irx__last_success(&record);
+        record.tick = record.at_ms = record.poll.began_ms;
+        record.duration_ms = -1;
+        record.outcome = IRX_JOB_RUNNING;
+    }
+    record.attempt = record.tick != IRX__NO_TICK;
+    const irx__job *namesake = irx__job_find(ticks, record.poll_name);
+    visit(argument, namesake && namesake->page ? job->name : record.poll_name, &record);
+}
+
 bool irx__ticks_were_read(const irx__ticks *ticks)
 {
     return irx__pages_were_read(ticks);
@@ -26,6 +76,10 @@ void irx__ticks_each(const irx__ticks *ticks, irx__tick_visit *visit, void *argu
     const uint64_t latest_owner = irx__ticks_last_owner(ticks);
     for (size_t i = 0; i < ticks->page_count; i++) {
         for (const irx__job *job = ticks->pages[i].jobs.first; job; job = job->next) {
+            if (irx__poll_name_of(job->name, &job->record)) {
+                visit_poll(ticks, job, visit, argument);
+                continue;
+            }
             irx__tick_record record = job->record;
             record.is_unscheduled = irx__job_is_unscheduled(ticks, job);
             const uint64_t term = ticks->facts.leader_term;
@@ -40,6 +94,12 @@ void irx__ticks_each(const irx__ticks *ticks, irx__tick_visit *visit, void *argu
             show_interrupted(&record, ticks->facts.holds ? 0 : ticks->facts.leader_term);
             record.queued = irx__queued_tick(&record, ticks->facts.wall_ms);
             visit(argument, job->name, &record);
+        }
+    }
+    for (const irx__poll *poll = ticks->polls.first; poll; poll = poll->next) {
+        const bool is_run = ticks->facts.holds && poll->interval_ms > 0;
+        if (is_run && !poll->job->page && !ticks->facts.lacks_ledger) {
+            visit_poll(ticks, poll->job, visit, argument);
         }
     }
 }

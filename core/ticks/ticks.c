@@ -153,6 +153,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
         irx__job_advance(ticks, job);
         irx__job_tidy(ticks, job);
     }
+    const int64_t polls_wake_ms = irx__apply_polls(ticks);
     for (size_t i = 0; i < ticks->page_count; i++) {
         irx__apply_declaration(ticks, &ticks->pages[i]);
     }
@@ -169,7 +170,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
         .has_lost_lock = facts->holds && ticks->lost_lock_term == facts->token.term,
     };
     irx__takeover_decide(ticks, &needs);
-    needs.wake_ms = ticks->deadline_ms;
+    needs.wake_ms = polls_wake_ms < ticks->deadline_ms ? polls_wake_ms : ticks->deadline_ms;
     for (size_t i = 0; i < ticks->page_count; i++) {
         const irx__page *page = &ticks->pages[i];
         if (page->is_dirty) {

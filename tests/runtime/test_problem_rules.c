@@ -87,6 +87,17 @@ static void a_failover_is_no_problem_but_a_vacancy_is(void **state)
     assert_string_equal(election_at(115000), "store-unreachable");
 }
 
+static void candidates_that_await_a_lease_are_not_to_be_restarted(void **state)
+{
+    (void)state;
+    facts.leaderless_ms = T;
+    facts.awaits_lease = true;
+    irx__judge_election(&list, at(30000));
+    assert_non_null(strstr(list.items->message, "Leave them running"));
+    assert_null(strstr(list.items->message, "restart"));
+    assert_string_equal(verdict(), "no-leader");
+}
+
 static bool is_unanswered_after(irx_election *e, irx_op_kind kind, irx_outcome status)
 {
     irx__onsets_note_result(e, kind, &(irx_result){.status = status});
@@ -548,6 +559,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_failover_is_no_problem_but_a_vacancy_is, reset),
+        cmocka_unit_test_setup(candidates_that_await_a_lease_are_not_to_be_restarted, reset),
         cmocka_unit_test_setup(only_a_written_lease_ends_a_refusal_of_writes, reset),
         cmocka_unit_test_setup(a_failure_lasts_until_a_run_is_done, reset),
         cmocka_unit_test_setup(a_new_leader_has_time_to_repeat_an_interrupted_run, reset),

@@ -95,10 +95,18 @@ static void abandon(void *owner, const char *job, uint64_t ticket)
     f.abandoned_ticket = ticket;
 }
 
+static void note_failing(void *owner, const char *poll, bool is_failing)
+{
+    (void)owner;
+    (void)poll;
+    f.noted_polls += is_failing ? 1 : -1;
+}
+
 void replace_member(void)
 {
-    const irx__tick_port port = {NULL, look,   write_page,   release,   settle, report,
-                                 lock, unlock, next_waiting, hand_over, NULL,   abandon};
+    const irx__tick_port port = {NULL,   look,    write_page,  release,      settle,
+                                 report, lock,    unlock,      next_waiting, hand_over,
+                                 NULL,   abandon, note_failing};
     irx__ticks_free(f.ticks, NULL);
     f.ticks = irx__ticks_new(&port, IRX_VALUE_MAX);
     f.lock_cookie = NULL;

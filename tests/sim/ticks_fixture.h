@@ -47,6 +47,7 @@ typedef struct fixture {
     irx_once_request limits;   /* the attempts, delay and time limit of each request */
     const int64_t *waiting;    /* other members' ticks, in order, up to IRX__NO_TICK; null: none */
     int64_t handed_to;         /* the last of them that was given the leadership */
+    int noted_polls;           /* as failing */
     int reports;
     irx_error report; /* the last one */
     request requests[REQUESTS];

@@ -17,6 +17,7 @@ int run_gap_cases(void);
 int run_owed_cases(void);
 int run_declaration_cases(void);
 int run_removal_cases(void);
+int run_poll_cases(void);
 int run_room_cases(void);
 int run_crowd_cases(void);
 int run_drain_cases(void);

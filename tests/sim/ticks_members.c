@@ -279,7 +279,8 @@ static void end_runs(member *m, const irx__tick_facts *facts)
 void restart(member *m)
 {
     const irx__tick_port port = {m,         look,           write_page, release, settle,     hear,
-                                 take_lock, give_lock_back, NULL,       NULL,    doubt_lock, NULL};
+                                 take_lock, give_lock_back, NULL,       NULL,    doubt_lock, NULL,
+                                 NULL};
     irx__ticks_free(m->ticks, NULL);
     m->ticks = irx__ticks_new(&port, PAGE_BYTES);
     m->life++;

@@ -99,7 +99,7 @@ void irx__run_now_explain(const irx__call_frame *request, const irx__call_frame 
     if (error->code == IRX_ENOHANDLER) {
         irx__error_set(error, IRX_ENOHANDLER,
                        "the job was not started: the leader has no scheduler that can run a job "
-                       "now. Only a test double runs a poll on demand");
+                       "now, and no poll that it can run on demand");
     }
     if (error->code != IRX_EHANDLER || !reply) {
         return;

@@ -3,14 +3,30 @@
 #include "base/written.h"
 #include "features/features.h"
 #include "features/jobs/jobs.h"
+#include "features/jobs/name_filter.h"
 #include "os/clock.h"
 
 #include <inttypes.h>
 #include <string.h>
 
+bool irx__job_is_named(const char *job, const irx__tick_record *record, const char *name)
+{
+    if (!record->poll_name) {
+        return strcmp(job, name) == 0;
+    }
+    const size_t length = strlen(IRX__POLL_PREFIX);
+    return strcmp(record->poll_name, name) == 0 || (strncmp(name, IRX__POLL_PREFIX, length) == 0 &&
+                                                    strcmp(record->poll_name, name + length) == 0);
+}
+
 bool irx__job_is_paused(const irx__tick_record *record)
 {
     return irx__pause_is_on(record, irx__clock_wall_ns() / 1000000);
+}
+
+int64_t irx__job_open_pause_ms(const irx__tick_record *record)
+{
+    return irx__open_pause_ms(record, irx__clock_wall_ns() / 1000000);
 }
 
 int64_t irx__job_overdue_ms(const irx__tick_record *record)
@@ -98,11 +114,18 @@ static void print_history(FILE *to, const irx__tick_record *record)
     fputc(']', to);
 }
 
-void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
+static void print_job(FILE *to, const char *job, const irx__tick_record *record, bool is_for_page)
 {
     const bool has_run = record->tick != IRX__NO_TICK;
     fputs("{\"job\":", to);
     irx__json_text(to, job, strlen(job));
+    print_text(to, "kind", record->poll_name ? "poll" : "job");
+    if (record->poll_name) {
+        print_text(to, "name", record->poll_name);
+    }
+    if (record->poll_name && is_for_page) {
+        fprintf(to, ",\"isCurrent\":%s", record->is_led ? "true" : "false");
+    }
     print_number(to, "tick", record->tick, has_run);
     print_text(to, "outcome", irx_job_outcome_text(record->outcome));
     print_number(to, "attempt", record->attempts.is_made_up ? 0 : record->attempt, true);
@@ -118,6 +141,7 @@ void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
     print_number(to, "misses", record->misses.count, true);
     fprintf(to, ",\"unscheduled\":%s", record->is_unscheduled ? "true" : "false");
     fprintf(to, ",\"paused\":%s", irx__job_is_paused(record) ? "true" : "false");
+    print_number(to, "pausedAt", record->pause.began_ms, record->pause.from_ms > 0);
     print_number(to, "pausedUntil", record->pause.until_ms, record->pause.until_ms > 0);
     if (record->queued > 0) {
         print_number(to, "queuedTick", record->queued, true);
@@ -125,6 +149,11 @@ void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
     print_manual_run(to, &record->manual);
     print_history(to, record);
     fputc('}', to);
+}
+
+void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
+{
+    print_job(to, job, record, false);
 }
 
 enum { URGENT, NOTABLE, ORDINARY };
@@ -145,34 +174,19 @@ static int rank_of(const irx__job_choice *choice, const char *job, const irx__ti
     return record->outcome >= IRX_JOB_FAILED || irx__job_is_paused(record) ? NOTABLE : ORDINARY;
 }
 
-static int lower(char letter)
-{
-    return letter >= 'A' && letter <= 'Z' ? letter - 'A' + 'a' : letter;
-}
-
-/* strcasestr would depend on the application's locale. */
-static bool contains(const char *name, const char *part)
-{
-    for (;; name++) {
-        size_t same = 0;
-        while (part[same] && lower(name[same]) == lower(part[same])) {
-            same++;
-        }
-        if (!part[same] || !*name) {
-            return !part[same];
-        }
-    }
-}
-
 static void list_job(void *argument, const char *job, const irx__tick_record *record)
 {
     listing *list = argument;
     const irx__job_choice *choice = list->choice;
+    if (choice && choice->are_polls != (bool)record->poll_name) {
+        return;
+    }
     list->seen++;
-    if (!choice || (list->printed < choice->most && contains(job, choice->part) &&
-                    rank_of(choice, job, record) == list->rank)) {
+    if (!choice ||
+        (list->printed < choice->most && irx__name_matches(job, choice->part, choice->other_case) &&
+         rank_of(choice, job, record) == list->rank)) {
         fputs(list->printed++ > 0 ? "," : "", list->to);
-        irx__job_print(list->to, job, record);
+        print_job(list->to, job, record, choice);
     }
 }
 

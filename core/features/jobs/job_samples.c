@@ -29,6 +29,7 @@ static void take(void *argument, const char *job, const irx__tick_record *record
     taking *to = argument;
     const bool has_run = record->tick != IRX__NO_TICK;
     const int64_t success = irx__last_success(record);
+    const int64_t paused_ms = irx__job_open_pause_ms(record);
     const irx__job_sample sample = {
         to->name_bytes,
         {
@@ -44,9 +45,13 @@ static void take(void *argument, const char *job, const irx__tick_record *record
             [IRX__JOB_MISSES] = record->misses.count > 0 ? (double)record->misses.count : NAN,
             [IRX__JOB_PAUSED] =
                 record->pause.from_ms > 0 ? (double)irx__job_is_paused(record) : NAN,
+            [IRX__JOB_OPEN_PAUSE] = paused_ms > 0 ? (double)paused_ms / 1e3 : NAN,
+            [IRX__JOB_INTERVAL] =
+                record->poll.interval_ms > 0 ? (double)record->poll.interval_ms / 1e3 : NAN,
             [IRX__JOB_SUCCESS] = success != IRX__NO_TICK ? (double)success : NAN,
             [IRX__JOB_FAILURE] = record->failure ? (double)record->failure->at_ms / 1e3 : NAN,
-            [IRX__JOB_RECENT_FAILURES] = has_run ? (double)irx__job_recent_failures(record) : NAN,
+            [IRX__JOB_RECENT_FAILURES] =
+                has_run && !record->poll_name ? (double)irx__job_recent_failures(record) : NAN,
             [IRX__JOB_MANUAL] =
                 record->manual.outcome != IRX_JOB_NONE ? (double)record->manual.outcome : NAN,
         },

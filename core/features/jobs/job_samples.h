@@ -15,6 +15,8 @@ typedef enum irx__job_gauge {
     IRX__JOB_SKIPS,
     IRX__JOB_MISSES,
     IRX__JOB_PAUSED,
+    IRX__JOB_OPEN_PAUSE,
+    IRX__JOB_INTERVAL,
     IRX__JOB_MANUAL,
     IRX__JOB_SUCCESS,
     IRX__JOB_FAILURE,

@@ -32,12 +32,17 @@ typedef struct irx__job_choice {
     size_t most;
     bool (*is_urgent)(const void *argument, const char *job);
     const void *argument;
-    const char *part; /* that a name must contain, in either case of ASCII letters */
+    const char *part; /* that a name must contain as it is shown, in either case of ASCII letters */
+    const char *other_case; /* the same with each letter in its other case; may be empty */
+    bool are_polls;         /* and not jobs */
 } irx__job_choice;
-/* A JSON array of the chosen jobs, or with null of all; returns how many there are in all. */
+/* A JSON array of the chosen jobs, or with null of all; returns how many there are of that kind. */
 size_t irx__jobs_print(FILE *to, irx_election *election, const irx__job_choice *choice);
+/* Do commands take `name` for the job of this visit? A poll answers to its name with and without the prefix. */
+bool irx__job_is_named(const char *job, const irx__tick_record *record, const char *name);
 bool irx__job_is_paused(const irx__tick_record *record);
-/* irx__overdue_ms at present. */
+/* irx__open_pause_ms and irx__overdue_ms at present. */
+int64_t irx__job_open_pause_ms(const irx__tick_record *record);
 int64_t irx__job_overdue_ms(const irx__tick_record *record);
 /* When the failed tick gets its next attempt, in Unix milliseconds; 0: never. */
 int64_t irx__job_retry_ms(const irx__tick_record *record);

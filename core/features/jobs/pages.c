@@ -7,6 +7,7 @@
 #include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/saved.h"
+#include "runtime/state.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -131,6 +132,17 @@ bool irx__pages_steer(irx_election *owner, irx__pages *pages, size_t count, irx_
         steer(owner, pages, i, yields ? IRX__PAGE_IDLE : role);
     }
     return is_open && !yields;
+}
+
+void irx__pages_read_rarely(irx__pages *pages, bool is_rare)
+{
+    for (size_t i = 0; i < pages->count; i++) {
+        irx__child_read_rarely(pages->elections[i], is_rare);
+        if (pages->are_read_rarely && !is_rare && irx__view_of(pages->elections[i])->started) {
+            irx__state_look_again(pages->elections[i]);
+        }
+    }
+    pages->are_read_rarely = is_rare;
 }
 
 bool irx__pages_act_as(const irx__pages *pages, irx__page_role role)

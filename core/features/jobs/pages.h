@@ -18,10 +18,13 @@ typedef struct irx__pages {
     irx_error trouble;       /* the last, until a page is written or read; code 0: none */
     char *report;            /* JSON for the first page's row while it is watched; null: no row */
     irx_id writer;           /* the last leader that was seen to use the ledger */
+    bool are_read_rarely;
 } irx__pages;
 
 /* Opens pages up to `count`, and takes each a step towards the role. False: call it again soon. */
 bool irx__pages_steer(irx_election *owner, irx__pages *pages, size_t count, irx__page_role role);
+/* As irx__engine_read_rarely, for the pages that are watched. */
+void irx__pages_read_rarely(irx__pages *pages, bool is_rare);
 /* Does any page still take part in this role? */
 bool irx__pages_act_as(const irx__pages *pages, irx__page_role role);
 /* Has the store answered for each open page since its start? */

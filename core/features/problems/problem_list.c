@@ -110,7 +110,12 @@ void irx__problems_sort(irx__problems *list)
 
 bool irx__problems_name_job(const irx__problems *list, const char *job)
 {
-    subject key = {IRX__PROBLEM_JOB_SKIPPING, job};
+    subject key = {IRX__PROBLEM_WORK_FAILING, job}; /* of a poll */
+    if (list->count > 0 &&
+        bsearch(&key, list->items, list->count, sizeof *list->items, by_subject)) {
+        return true;
+    }
+    key.kind = IRX__PROBLEM_JOB_SKIPPING;
     for (; list->count > 0 && key.kind <= IRX__PROBLEM_JOB_MISSED; key.kind++) {
         if (bsearch(&key, list->items, list->count, sizeof *list->items, by_subject)) {
             return true;

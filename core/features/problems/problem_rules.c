@@ -27,10 +27,11 @@ void irx__add_unreachable(irx__problems *list, const irx__problem_facts *facts)
 void irx__add_unusable_ledger(irx__problems *list, const irx__problem_facts *facts,
                               int64_t since_ms, const char *why)
 {
-    irx__problems_add(list, IRX__PROBLEM_STORE_UNREACHABLE, facts->place.name, since_ms,
-                      IRX__REMEDY(&facts->place, "jobs"),
-                      "Jobs cannot be recorded, because %s. The command reads the ledger again.",
-                      facts->hides_errors ? "their ledger is unusable" : why);
+    irx__problems_add(
+        list, IRX__PROBLEM_STORE_UNREACHABLE, facts->place.name, since_ms,
+        IRX__REMEDY(&facts->place, "jobs"),
+        "Jobs and polls cannot be recorded, because %s. The command reads the ledger again.",
+        facts->hides_errors ? "their ledger is unusable" : why);
 }
 
 /* Since when nobody has led, if that is too long; else 0. The last renewal is dated by another clock, so
@@ -55,11 +56,15 @@ void irx__judge_election(irx__problems *list, const irx__problem_facts *facts)
     }
     const int64_t since_ms = facts->is_between_ticks ? 0 : vacant_since(list, facts);
     if (since_ms > 0) {
-        irx__problems_add(list, IRX__PROBLEM_NO_LEADER, facts->place.name, since_ms,
-                          IRX__REMEDY(&facts->place, "members"),
-                          "No instance leads, so no leader work runs. Start or restart a "
-                          "candidate, unless its log shows that the store refuses writes. "
-                          "The command lists the members.");
+        irx__problems_add(
+            list, IRX__PROBLEM_NO_LEADER, facts->place.name, since_ms,
+            IRX__REMEDY(&facts->place, "members"),
+            "No instance leads, so no leader work runs. %s. The command lists the members.",
+            facts->awaits_lease
+                ? "The candidates are waiting for a former lease to end, as after an "
+                  "outage of the store. Leave them running: one is about to be elected"
+                : "After an outage of the store, wait for one lease. Otherwise start or "
+                  "restart a candidate, unless its log shows that the store refuses writes");
     }
 }
 

@@ -41,6 +41,8 @@
  *                    for 30 s (failing-adds.js)        end, or 5 quiet min
  *                    or a candidate stays stalled      it responds, or is gone  members
  *                    for 30 s beyond its stall limit
+ *                    or a poll has owed a success      a success, or a pause    jobs --abort if it
+ *                    for 60 s (poll_alarm.c)                                    hangs; --run; resign
  * partition-idle     30 s without an owner or work     when all have both       status
  *
  * A job or feed that the application has removed has no problems.
@@ -77,15 +79,18 @@ enum {
 typedef struct irx__problem_facts {
     irx__command_place place;
     int64_t now_ms;
-    int64_t unanswered_ms;  /* since when the store has not answered, or has refused writes */
-    int64_t leaderless_ms;  /* since when this member has known no leader */
-    int64_t renewed_ms;     /* the record's last renewal */
-    int64_t elected_ms;     /* when the present leadership began */
-    bool hides_errors;      /* a message must not quote an error */
-    bool is_between_ticks;  /* the last leader came for one tick, and has left */
-    bool is_retired;        /* of a feed: all its members have left, and the application runs on */
-    bool has_moved;         /* of a note: another member leads, and does not have it */
-    irx__problems *removed; /* receives the jobs and feeds that were removed; may be null */
+    int64_t unanswered_ms; /* since when the store has not answered, or has refused writes */
+    int64_t leaderless_ms; /* since when this member has known no leader */
+    int64_t renewed_ms;    /* the record's last renewal */
+    int64_t elected_ms;    /* when the present leadership began */
+    bool hides_errors;     /* a message must not quote an error */
+    bool awaits_lease;     /* this candidate does, or has only just stopped */
+    bool is_between_ticks; /* the last leader came for one tick, and has left */
+    bool is_retired;       /* of a feed: all its members have left, and the application runs on */
+    bool has_moved;        /* of a note: another member leads, and does not have it */
+    const char *leader;    /* what a message calls it; null: nobody is known to lead */
+    irx__member_set candidates; /* that have work; empty if they are not all known */
+    irx__problems *removed;     /* receives the jobs and feeds that were removed; may be null */
 } irx__problem_facts;
 
 /* Whether all else that the member knows is too old to be judged. */
@@ -106,6 +111,9 @@ void irx__judge_feed(irx__problems *list, const irx__problem_facts *facts, const
 /* job_problems.c */
 void irx__judge_job(irx__problems *list, const irx__problem_facts *facts, const char *name,
                     const irx__tick_record *record);
+/* poll_problems.c. It also drops the notes on this poll that its record has overtaken. */
+void irx__judge_poll(irx__problems *list, const irx__problem_facts *facts, const char *name,
+                     const irx__tick_record *record);
 /* Whether this tick failed or was missed, and no run has made up for it or is doing so. */
 bool irx__tick_needs_rerun(const irx__tick_record *record, int64_t tick);
 

@@ -20,6 +20,7 @@ typedef struct survey {
     irx__problem_facts facts; /* of the election that is being judged */
     irx__problems *removed;
     irx__disclosure disclosure;
+    char leader[IRX_LABEL_MAX + 1]; /* that of the facts */
 } survey;
 
 irx__command_place irx__command_place_of(const irx__settings *settings, const char *url)
@@ -40,6 +41,7 @@ static bool read_facts(survey *s, irx_election *e)
         .unanswered_ms = atomic_load(&v->onsets.unanswered_ms),
         .leaderless_ms = atomic_load(&v->onsets.leaderless_ms),
         .renewed_ms = atomic_load(&v->onsets.renewed_ms),
+        .awaits_lease = irx__waits_length_ms(e, IRX__HANDOVER_MS) > 0,
         .is_between_ticks = atomic_load(&v->successions.is_vacancy_planned),
         .removed = s->removed,
     };
@@ -103,7 +105,7 @@ static void drop_relayed(void *list, irx_election *e, const char *name)
 static void add_job(void *argument, const char *job, const irx__tick_record *record)
 {
     survey *s = argument;
-    irx__judge_job(&s->list, &s->facts, job, record);
+    (record->poll_name ? irx__judge_poll : irx__judge_job)(&s->list, &s->facts, job, record);
 }
 
 static void add_ledger(survey *s, irx_election *e)
@@ -152,12 +154,40 @@ static void read_notes(irx_election *e, const irx_member *row, irx__row_notes *n
     }
 }
 
+/* Under the lock. */
+static void read_members(survey *s, const irx_election *e)
+{
+    const irx__election_view *v = irx__view_of(e);
+    if (!irx_id_none(v->leader.session)) {
+        s->facts.leader = s->leader;
+        if (s->disclosure == IRX__PUBLIC || !v->leader.label[0]) {
+            snprintf(s->leader, sizeof s->leader, "%08" PRIx32, irx__short_id(v->leader.session));
+        } else {
+            snprintf(s->leader, sizeof s->leader, "%s", v->leader.label);
+        }
+    }
+    irx__member_set *candidates = &s->facts.candidates;
+    for (size_t i = 0; i < v->roster.count && v->roster.omitted == 0; i++) {
+        const irx_member *row = &v->roster.members[i];
+        if (!row->candidate ||
+            irx__preference_is_idle(irx__preference_of(row, v->roster.table->metas))) {
+            continue;
+        }
+        if (candidates->count == IRX__FAILED_ON_MAX) {
+            candidates->count = 0;
+            return;
+        }
+        candidates->ids[candidates->count++] = irx__short_id(row->session);
+    }
+}
+
 static void add_rows(survey *s, irx_election *e)
 {
     const irx__election_view *v = irx__view_of(e);
     irx__row_notes notes;
     irx__row_notes of_leader;
     irx__election_lock(e);
+    read_members(s, e);
     const irx_member *leader = irx__roster_find(e, v->leader.session);
     const irx__row_notes *leaders = leader ? &of_leader : nullptr;
     if (leader) {

@@ -7,8 +7,8 @@
 #include "features/feeds/feed_samples.h"
 #include "features/groups/grouping.h"
 #include "features/jobs/job_samples.h"
-#include "features/problems/problem_samples.h"
 #include "features/problems/problems.h"
+#include "features/status/queue_adds.h"
 #include "runtime/fork.h"
 
 #include <math.h>
@@ -17,6 +17,9 @@
 #include <string.h>
 
 /* ---- the table ------------------------------------------------------------------------------- */
+
+/* The metrics with two labels, which are the last in the table. */
+enum { ADDS, PROBLEMS, LABELLED_COUNT };
 
 /* What is known of one election. */
 typedef struct facts {
@@ -35,8 +38,8 @@ typedef struct facts {
     irx__feed_samples feed;
     bool has_job_conflict;
     const char *job_names; /* their copy behind the samples */
-    irx__problems problems;
-    char *problem_labels; /* the room for them behind the samples */
+    irx__labelled labelled[LABELLED_COUNT];
+    char *labels[LABELLED_COUNT]; /* the room for theirs behind the samples */
     bool is_monitor;
 } facts;
 
@@ -218,6 +221,10 @@ static const row table[] = {
               "Ticks of the job that no member ran; absent before the first"),
     JOB_GAUGE("interrex_job_paused", IRX__JOB_PAUSED,
               "1 while the job is paused, else 0; absent before its first pause"),
+    JOB_GAUGE("interrex_job_open_pause_seconds", IRX__JOB_OPEN_PAUSE,
+              "How long the job has been paused without an end; otherwise absent"),
+    JOB_GAUGE("interrex_poll_interval_seconds", IRX__JOB_INTERVAL,
+              "The poll's interval; the metrics of jobs describe its last recorded pass"),
     JOB_GAUGE("interrex_job_last_manual_outcome", IRX__JOB_MANUAL,
               "The outcome of the last manual run; absent before the first"),
     JOB_GAUGE("interrex_job_last_success_tick", IRX__JOB_SUCCESS,
@@ -256,11 +263,16 @@ static const row table[] = {
                "How far the feed is behind its source; absent if the source does not tell"),
     FEED_GAUGE("interrex_feed_events", feed_events,
                "Events that the feed has stored, on all instances"),
+    {.metric = {IRX__ADDS_METRIC, "counter", "queue",
+                "Jobs of fenced views, by outcome: added, duplicate, fenced or failed"}},
     {.metric = {IRX__PROBLEM_METRIC, "gauge", "kind",
                 "1 while this problem lasts; otherwise absent"}},
 };
 
-enum { METRIC_COUNT = sizeof table / sizeof table[0], PROBLEM_ROW = METRIC_COUNT - 1 };
+enum {
+    METRIC_COUNT = sizeof table / sizeof table[0],
+    FIRST_LABELLED = METRIC_COUNT - LABELLED_COUNT
+};
 
 const irx_metric *irx_metric_at(size_t index)
 {
@@ -339,15 +351,15 @@ static irx_sample *tell_jobs(const row *row, const facts *first, const facts *en
     return at;
 }
 
-static irx_sample *tell_problems(const facts *all, size_t elections, irx_sample *first,
-                                 bool by_work)
+static irx_sample *tell_labelled(size_t which, const facts *all, size_t elections,
+                                 irx_sample *first, bool by_both)
 {
     irx_sample *at = first;
     for (const facts *f = all; f < all + elections; f++) {
-        at = irx__problem_samples_write(at, &table[PROBLEM_ROW].metric, f->name, &f->problems,
-                                        f->problem_labels);
+        at = irx__labelled_write(at, &table[FIRST_LABELLED + which].metric, f->name,
+                                 &f->labelled[which], f->labels[which]);
     }
-    return irx__problem_samples_merge(first, at, by_work);
+    return irx__labelled_merge(first, at, by_both);
 }
 
 static int by_name(const void *a, const void *b)
@@ -356,6 +368,16 @@ static int by_name(const void *a, const void *b)
 }
 
 /* ---- the elections of this process ----------------------------------------------------------- */
+
+static void take_problems(irx_election *e, irx__labelled *rows)
+{
+    irx__problems list = irx__problems_of_handle(e);
+    rows->is_out_of_memory = list.is_out_of_memory;
+    for (size_t i = 0; i < list.count; i++) {
+        irx__labelled_add(rows, irx__problem_kind_text(list.items[i].kind), list.items[i].name, 1);
+    }
+    irx__problems_free(&list);
+}
 
 /* Those that take part, or want to. A stopped one has nothing to tell; its handle may live on. */
 static bool note(irx_election *e, facts *f)
@@ -378,12 +400,14 @@ static bool note(irx_election *e, facts *f)
     f->unworked = g ? (double)g->unworked : NAN;
     f->keys_running = g && g->keys.are_known ? (double)g->keys.running : NAN;
     f->keys_failing = g && g->keys.are_known ? (double)g->keys.failing : NAN;
-    bool wanted = v->wanted;
+    const bool is_told = v->wanted || f->status.role != IRX_ROLE_STOPPED;
+    if (is_told) {
+        irx__queue_adds_take(e, &f->labelled[ADDS]);
+    }
     irx__election_unlock(e);
-    const bool is_told = wanted || f->status.role != IRX_ROLE_STOPPED;
     if (is_told) {
         irx__job_samples_take(irx__monitor_of(e), &f->jobs);
-        f->problems = irx__problems_of_handle(e);
+        take_problems(e, &f->labelled[PROBLEMS]);
         f->feed = irx__feed_samples_take(e, &f->status.leader);
         f->has_job_conflict = irx_election_job_conflict(e, NULL);
     }
@@ -413,17 +437,22 @@ static irx_sample *make_room(facts *all, size_t elections)
     size_t samples = 1, name_bytes = 0;
     for (size_t i = 0; i < elections; i++) {
         samples += METRIC_COUNT + IRX_REASONS_MAX + all[i].jobs.count * IRX__JOB_GAUGES;
-        samples += all[i].problems.count;
-        name_bytes += all[i].jobs.name_bytes + irx__problem_label_bytes(&all[i].problems);
-        if (all[i].problems.is_out_of_memory) {
-            return NULL;
+        name_bytes += all[i].jobs.name_bytes;
+        for (size_t k = 0; k < LABELLED_COUNT; k++) {
+            samples += all[i].labelled[k].count;
+            name_bytes += all[i].labelled[k].label_bytes;
+            if (all[i].labelled[k].is_out_of_memory) {
+                return NULL;
+            }
         }
     }
     irx_sample *list = calloc(1, samples * sizeof *list + name_bytes);
     char *names = list ? (char *)(list + samples) : NULL;
     for (size_t i = 0; list && i < elections; i++) {
-        all[i].problem_labels = names;
-        names += irx__problem_label_bytes(&all[i].problems);
+        for (size_t k = 0; k < LABELLED_COUNT; k++) {
+            all[i].labels[k] = names;
+            names += all[i].labelled[k].label_bytes;
+        }
         if (all[i].jobs.name_bytes > 0) {
             all[i].job_names = memcpy(names, all[i].jobs.names, all[i].jobs.name_bytes);
             names += all[i].jobs.name_bytes;
@@ -436,12 +465,14 @@ static void free_all(facts *all, size_t elections)
 {
     for (size_t i = 0; i < elections; i++) {
         irx__job_samples_free(&all[i].jobs);
-        irx__problems_free(&all[i].problems);
+        for (size_t k = 0; k < LABELLED_COUNT; k++) {
+            irx__labelled_free(&all[i].labelled[k]);
+        }
     }
     free(all);
 }
 
-static int take(irx_sample **samples, size_t *count, bool by_work)
+static int take(irx_sample **samples, size_t *count, bool by_both)
 {
     *samples = NULL;
     *count = 0;
@@ -454,14 +485,16 @@ static int take(irx_sample **samples, size_t *count, bool by_work)
     }
     qsort(all, elections, sizeof *all, by_name);
     irx_sample *at = list;
-    for (size_t i = 0; i < PROBLEM_ROW; i++) {
+    for (size_t i = 0; i < FIRST_LABELLED; i++) {
         const facts *end = all + elections;
         for (const facts *f = all, *next; f < end; f = next) {
             next = end_of_name(f, end);
             at = (table[i].of_job ? tell_jobs : tell)(&table[i], f, next, at);
         }
     }
-    at = tell_problems(all, elections, at, by_work);
+    for (size_t k = 0; k < LABELLED_COUNT; k++) {
+        at = tell_labelled(k, all, elections, at, by_both);
+    }
     free_all(all, elections);
     *samples = list;
     *count = (size_t)(at - list);

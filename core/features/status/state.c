@@ -34,12 +34,12 @@ typedef struct state {
     irx__problems problems;
     irx__problems removed;
     char filter[FILTER_SIZE]; /* a part of the names of the jobs to list */
+    char other_case[FILTER_SIZE];
 } state;
 
-/* The first parameter "job", as a form encodes it. Any others belong to the application. */
-static void read_filter(const char *query, char filter[FILTER_SIZE])
+/* The first parameter with this key, as a form encodes it. Any others belong to the application. */
+static void read_filter(const char *query, const char *key, char filter[FILTER_SIZE])
 {
-    static const char key[] = "job=";
     while (*query && strncmp(query, key, strlen(key)) != 0) {
         query += strcspn(query, "&");
         query += *query == '&';
@@ -164,7 +164,11 @@ static void write_state(FILE *to, const state *s)
     fprintf(to, ",\"now\":%" PRId64, irx__clock_wall_ns() / 1000000);
     fprintf(to, ",\"timeoutMs\":%" PRId64, irx__view_of(s->election)->options.timeout_ns / 1000000);
     write_check_command(to, s->election);
-    const irx__job_choice jobs = {JOBS_MAX, has_problem, &s->problems, s->filter};
+    const irx__job_choice polls = {JOBS_MAX, has_problem, &s->problems, "", "", true};
+    fputs(",\"polls\":", to);
+    fprintf(to, ",\"pollCount\":%zu", irx__jobs_print(to, irx__monitor_of(s->election), &polls));
+    const irx__job_choice jobs = {JOBS_MAX,  has_problem,   &s->problems,
+                                  s->filter, s->other_case, false};
     fputs(",\"jobs\":", to);
     fprintf(to, ",\"jobCount\":%zu,\"partitions\":",
             irx__jobs_print(to, irx__monitor_of(s->election), &jobs));
@@ -228,7 +232,8 @@ int irx_election_state_for(irx_election *election, const char *query, bool detai
 {
     *json = NULL;
     state s = {.election = election, .details = details};
-    read_filter(query ? query : "", s.filter);
+    read_filter(query ? query : "", "job=", s.filter);
+    read_filter(query ? query : "", "jobCase=", s.other_case);
     int failed = irx_election_status(election, &s.status);
     if (!failed) {
         failed = irx_election_members(election, &s.members, &s.member_count);

@@ -8,6 +8,8 @@
 
 /* Any thread. Sets *error while the leader lacks work of this member. */
 void irx__declared_work_conflict(irx_election *election, irx_error *error);
+/* On the loop thread, or under the election's lock: what the leader's row lists. */
+irx__work_list irx__declared_work_of_leader(const irx_election *election);
 /* Under the election's lock: the notes that belong in this member's row. */
 void irx__declared_work_notes(const irx_election *election, irx__row_notes *notes);
 /* Any thread: as irx__row_notes_set. IRX_ENOMEM. */

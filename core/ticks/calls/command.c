@@ -23,6 +23,26 @@ static bool is_read(const irx__ticks *ticks, const irx__command *command)
                : irx__pages_are_known(ticks, ticks->facts.leads);
 }
 
+/* A bare name is the poll's if no job has it, or if the leader has the poll and has left that job behind. */
+static irx__job *poll_named(const irx__ticks *ticks, const irx__command *command)
+{
+    const irx__job *job = command->call.job;
+    const uint64_t term = ticks->facts.leader_term;
+    char key[IRX__POLL_KEY_SIZE];
+    irx__job *poll = irx__job_find(ticks, irx__poll_key(job->name, key));
+    if (!poll || !irx__poll_name_of(poll->name, &poll->record) || !(poll->page || poll->poll) ||
+        job->is_scheduled || job->poll) {
+        return NULL;
+    }
+    if (!job->page) {
+        return irx__pages_are_known(ticks, true) ? poll : NULL;
+    }
+    const bool is_left = (job->record.schedule || job->record.by == 0) &&
+                         !irx__scheduled_by(&job->record, term) && !irx__job_is_listed(ticks, job);
+    const bool is_replaced = is_left && irx__poll_is_run_by(&poll->record, term);
+    return is_replaced && command->verb != IRX__COMMAND_RESET ? poll : NULL;
+}
+
 bool irx__command_step(irx__ticks *ticks, irx__command *command)
 {
     irx__call *call = &command->call;
@@ -37,6 +57,13 @@ bool irx__command_step(irx__ticks *ticks, irx__command *command)
         if (is_read(ticks, command)) {
             irx__call_finish(ticks, call, NULL);
         }
+        return false;
+    }
+    irx__job *poll = poll_named(ticks, command);
+    if (poll) {
+        IRX__QUEUE_REMOVE(&call->job->calls, call);
+        call->job = poll;
+        irx__command_admit(ticks, command, 0);
         return false;
     }
     irx_error error;

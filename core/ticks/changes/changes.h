@@ -35,7 +35,8 @@ void irx__apply_return(irx__ticks *ticks, irx__job *job, const irx__occurrence *
 
 /* ---- runs.c: the start and the end of a run -------------------------------------------------- */
 
-/* For a record that is staged. */
+/* These two are for a record that is staged. */
+void irx__set_failure(irx__tick_record *record, const irx__failure *failure);
 void irx__apply_start(const irx__ticks *ticks, irx__run *run);
 irx__change irx__apply_manual_start(irx__ticks *ticks, irx__run *run, irx_error *error);
 /* Exempts a run in progress from the limit of attempts if its leader is draining. */
@@ -71,6 +72,16 @@ void irx__apply_queued_note(irx__ticks *ticks, irx__job *job);
 void irx__apply_declaration(irx__ticks *ticks, irx__page *page);
 bool irx__apply_standby_marks(irx__ticks *ticks);
 bool irx__apply_drain_note(irx__ticks *ticks);
+
+/* ---- poll_writes.c: a leader records its polls ----------------------------------------------- */
+
+/* Brings a copy of the poll's record up to date, apart from its failure. */
+void irx__poll_describe(const irx__poll *poll, const irx__tick_facts *facts,
+                        irx__tick_record *record);
+/* Judges every poll, and records those that are due. Returns when to do so again, or INT64_MAX. */
+int64_t irx__apply_polls(irx__ticks *ticks);
+/* Is their routine write overdue, because there was nothing to write at its time? */
+bool irx__polls_await_step(const irx__ticks *ticks, int64_t now_ms);
 
 /* ---- merge.c: a remembered page and a stored one --------------------------------------------- */
 

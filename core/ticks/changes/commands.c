@@ -34,7 +34,8 @@ static void begin_pause(irx__tick_record *record, int64_t until_ms, int64_t wall
     /* merge.c orders pauses by their beginnings, whichever clocks those are from. */
     const int64_t last_ms = record->pause.from_ms;
     const int64_t from_ms = wall_ms > last_ms && !extends ? wall_ms : last_ms + 1;
-    record->pause = (irx__pause){is_on ? last_ms : from_ms, until_ms, false};
+    record->pause = (irx__pause){is_on ? last_ms : from_ms, until_ms, false,
+                                 is_on ? record->pause.began_ms : wall_ms};
 }
 
 static void mark_abort(irx__tick_record *record, int64_t wall_ms)
@@ -56,10 +57,10 @@ irx__change irx__apply_command(irx__ticks *ticks, const irx__command *command, i
         return reset(ticks, job);
     }
     /* A scheduler that has just started may be ahead of the leader's record. */
-    if (!job->page && !job->is_scheduled) {
+    if (!job->page && !job->is_scheduled && !job->poll) {
         irx__error_set(error, IRX_ESTATE,
-                       "no job is named \"%.100s\" in the job ledger: check the name, or "
-                       "wait until a leader has recorded the job",
+                       "no job is named \"%.100s\" in the job ledger, and no poll: check the name, "
+                       "or wait until a leader has recorded it",
                        job->name);
         return IRX__CHANGE_FAILED;
     }

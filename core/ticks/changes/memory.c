@@ -62,7 +62,8 @@ bool irx__memory_admits(irx__ticks *ticks, irx__page *page, const irx__page_view
     /* A stopped member misses resumptions and resets, so its copy could only do harm. */
     const bool is_stopped =
         ticks->facts.is_stopping && !ticks->facts.holds && IRX__RULE(TICK_RESTORE_RUNNING);
-    if (is_stopped || !ticks->schedules || IRX__LEFT_OUT(TICK_RESTORE)) {
+    const bool has_records = ticks->schedules || ticks->polls.first;
+    if (is_stopped || !has_records || IRX__LEFT_OUT(TICK_RESTORE)) {
         ticks->must_merge = ticks->must_merge || page->is_restored;
         free(memory->text);
         *memory = (irx__memory){0};

@@ -93,7 +93,7 @@ void irx__apply_handover(const irx__ticks *ticks, const irx__run *run)
 
 /* ---- ends ------------------------------------------------------------------------------------ */
 
-static void set_failure(irx__tick_record *record, const irx__failure *failure)
+void irx__set_failure(irx__tick_record *record, const irx__failure *failure)
 {
     record->failure = record->failure ? record->failure : malloc(sizeof *failure);
     if (record->failure) {
@@ -107,7 +107,7 @@ static void note_failure(const irx__ticks *ticks, const irx__run *run)
     failure.tick = run->purpose == IRX__FOR_MANUAL ? run->manual.at_ms : run->due.tick;
     failure.at_ms = ticks->facts.wall_ms;
     irx__tick_set_runner(failure.runner, ticks->facts.label);
-    set_failure(&run->call.job->record, &failure);
+    irx__set_failure(&run->call.job->record, &failure);
 }
 
 static void end_latest(irx__ticks *ticks, irx__job *job, const irx__run *run)
@@ -184,7 +184,7 @@ irx__change irx__apply_give_up(irx__ticks *ticks, irx__run *run)
     snprintf(failure.message, sizeof failure.message,
              "its runner died or lost leadership, and no attempt is left after %" PRId64,
              irx__attempts_counted(&record->attempts));
-    set_failure(record, &failure);
+    irx__set_failure(record, &failure);
     irx__report_given_up(ticks, job, failure.message);
     record->outcome = IRX_JOB_FAILED;
     run->start.token = (irx_token){0};

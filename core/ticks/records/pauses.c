@@ -3,11 +3,22 @@
  * leader saw. */
 #include "ticks/records/records.h"
 
-bool irx__pause_is_on(const irx__tick_record *record, int64_t wall_ms)
+bool irx__pause_lasts(const irx__pause *pause, int64_t wall_ms)
 {
-    const irx__pause *pause = &record->pause;
     return pause->from_ms > 0 && !pause->is_resumed &&
            (pause->until_ms == 0 || wall_ms < pause->until_ms);
+}
+
+bool irx__pause_is_on(const irx__tick_record *record, int64_t wall_ms)
+{
+    return irx__pause_lasts(&record->pause, wall_ms);
+}
+
+int64_t irx__open_pause_ms(const irx__tick_record *record, int64_t wall_ms)
+{
+    const irx__pause *pause = &record->pause;
+    const bool is_open = irx__pause_is_on(record, wall_ms) && pause->until_ms == 0;
+    return is_open && wall_ms > pause->began_ms ? wall_ms - pause->began_ms : 0;
 }
 
 bool irx__pause_spans(const irx__tick_record *record, int64_t tick)

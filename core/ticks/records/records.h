@@ -50,15 +50,23 @@ bool irx__attempts_are_open(int64_t attempts, const irx__tick_record *record);
 void irx__tick_set_runner(char runner[IRX__RUNNER_MAX + 1], const char *label);
 /* Copies a text, which may be null, as printable. One that is too long is cut between characters. */
 void irx__failure_text(char *to, size_t size, const char *text);
-/* Masks the credentials in both texts, which may be null. Null without memory. */
-irx__failure *irx__failure_new(const char *name, const char *message);
 
 /* ---- pauses.c: what a pause covers ----------------------------------------------------------- */
 
+bool irx__pause_lasts(const irx__pause *pause, int64_t wall_ms);
 /* Is this tick not to start, because of a pause? `record` may be null. */
 bool irx__pause_covers(const irx__tick_record *record, int64_t tick, int64_t wall_ms);
 /* Was this tick due during the pause? */
 bool irx__pause_spans(const irx__tick_record *record, int64_t tick);
+
+/* ---- poll_record.c: a poll's record ---------------------------------------------------------- */
+
+/* The poll's name if the record of this name is a poll's, or else null. */
+const char *irx__poll_name_of(const char *name, const irx__tick_record *record);
+/* Does the leader of this term have the poll? */
+bool irx__poll_is_run_by(const irx__tick_record *record, uint64_t term);
+/* A full set stays as it is. */
+void irx__member_set_add(irx__member_set *set, uint32_t id);
 
 /* ---- steps.c: which earlier ticks were started ----------------------------------------------- */
 

@@ -14,7 +14,7 @@ static bool is_in_use(const irx__ticks *ticks, const irx__job *job)
     const irx__tick_record *record = &job->record;
     const bool is_recent = record->tick != IRX__NO_TICK &&
                            ticks->facts.wall_ms - record->at_ms < irx__removal_grace_ms(job);
-    return is_recent || job->is_scheduled || job->calls.first ||
+    return is_recent || job->is_scheduled || job->poll || job->calls.first ||
            record->outcome == IRX_JOB_RUNNING || record->manual.outcome == IRX_JOB_RUNNING ||
            irx__job_is_listed(ticks, job);
 }

@@ -42,14 +42,23 @@ irx__job *irx__job_get(irx__ticks *ticks, const char *name)
     return job;
 }
 
-irx__job *irx__job_find(irx__ticks *ticks, const char *name)
+irx__job *irx__job_find(const irx__ticks *ticks, const char *name)
 {
-    return *job_link(ticks, name);
+    return *job_link((irx__ticks *)ticks, name);
+}
+
+const char *irx__poll_key(const char *name, char key[IRX__POLL_KEY_SIZE])
+{
+    const size_t length = strnlen(name, IRX_JOB_NAME_MAX);
+    memcpy(key, IRX__POLL_PREFIX, sizeof IRX__POLL_PREFIX - 1);
+    memcpy(key + sizeof IRX__POLL_PREFIX - 1, name, length);
+    key[sizeof IRX__POLL_PREFIX - 1 + length] = '\0';
+    return key;
 }
 
 void irx__job_tidy(irx__ticks *ticks, irx__job *job)
 {
-    if (!job->page && !job->calls.first && !job->is_woken && !job->is_declared &&
+    if (!job->page && !job->calls.first && !job->is_woken && !job->is_declared && !job->poll &&
         job->stranded_term == 0) {
         *job_link(ticks, job->name) = job->next_in_bucket;
         IRX__QUEUE_REMOVE(&ticks->unplaced, job);

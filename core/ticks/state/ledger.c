@@ -32,6 +32,7 @@ void irx__ticks_free(irx__ticks *ticks, void (*discard)(void *cookie))
             next = job->next_in_bucket;
             free(job->record.schedule);
             free(job->compared);
+            free(job->poll);
             free(job->record.failure);
             free(job);
         }

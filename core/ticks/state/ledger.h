@@ -4,6 +4,7 @@
 
 #include "base/queue.h"
 #include "ticks/state/call.h"
+#include "ticks/state/poll.h"
 
 enum { IRX__TICK_BUCKETS = 4096, IRX__LAGGING_RUNS = 5 };
 
@@ -52,6 +53,7 @@ struct irx__job {
     size_t reserved;       /* bytes of its page */
     irx__tick_record record;
     irx__plan plan;
+    irx__poll *poll; /* null: this member has no such poll */
     /* Until then it starts no run in the leadership that abandoned one. */
     int64_t awaits_term_until_ms;
     int64_t awaited_tick;     /* interrupted here, and about to be asked for again, */
@@ -199,7 +201,10 @@ struct irx__ticks {
         bool is_coming;
         int64_t quiet_until_ms; /* no further drop is reported before */
     } room;
-    irx__tick_facts facts; /* of the last advance */
+    IRX__QUEUE(irx__poll) polls;
+    int64_t polls_written_ms; /* 0: never */
+    int64_t polls_changed_ms; /* since when a change awaits their next write; 0: none does */
+    irx__tick_facts facts;    /* of the last advance */
 };
 
 #endif

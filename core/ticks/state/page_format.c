@@ -4,11 +4,10 @@
  *
  * A record that 0.2 has stored has only `rule` and `dueMs`. */
 #include "base/utf8.h"
-#include "ticks/state/state.h"
+#include "ticks/state/page_json.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <yyjson/yyjson.h>
 
 /* What is printed of a record. Each form also lacks what the ones before it lack. */
 typedef enum form {
@@ -17,7 +16,9 @@ typedef enum form {
     WITHOUT_OLD_FAILURES,
     FEW_RUNS,
     WITHOUT_RUNS,
-    SHORT_MESSAGE,
+    SHARED_ERRORS, /* an error that several jobs have is stored once */
+    SHORT_MESSAGE, /* of the others */
+    ONLY_SHARED_ERRORS,
     WITHOUT_FAILURE,
     WITHOUT_STEPS,
     TIGHT,
@@ -27,14 +28,6 @@ typedef enum form {
 enum { FEW_PAST_RUNS = 4, OLD_FAILURES_KEPT = 4, SHORT_MESSAGE_MAX = 40 };
 
 /* ---- reading --------------------------------------------------------------------------------- */
-
-/* Inlined, the comparison with a constant key needs no call. A standby reads every page after each write. */
-static yyjson_inline int64_t number_of(yyjson_val *object, const char *key, int64_t otherwise)
-{
-    yyjson_val *value = yyjson_obj_get(object, key);
-    return yyjson_is_uint(value) && yyjson_get_uint(value) <= IRX_TICK_MAX ? yyjson_get_sint(value)
-                                                                           : otherwise;
-}
 
 /* An outcome of a later version counts as an end. */
 static irx_job_outcome outcome_of(const char *word)
@@ -93,7 +86,10 @@ static irx__pause pause_of(yyjson_val *object)
     const int64_t from_ms = number_of(object, "paused", 0);
     const int64_t resumed_ms = number_of(object, "resumed", 0);
     const int64_t until_ms = resumed_ms > 0 ? resumed_ms : number_of(object, "until", 0);
-    return from_ms > 0 ? (irx__pause){from_ms, until_ms, resumed_ms > 0} : (irx__pause){0};
+    if (from_ms == 0) {
+        return (irx__pause){0};
+    }
+    return (irx__pause){from_ms, until_ms, resumed_ms > 0, number_of(object, "pausedAt", from_ms)};
 }
 
 static irx__removal removal_of(yyjson_val *object)
@@ -133,27 +129,34 @@ static irx__manual_run manual_run_of(yyjson_val *object)
     return run;
 }
 
-/* False without memory. */
-static bool read_failure(yyjson_val *object, irx__tick_record *record)
+/* `errors` are the page's shared ones. False without memory. */
+static bool read_failure(yyjson_val *object, yyjson_val *errors, irx__tick_record *record)
 {
     if (!yyjson_is_obj(object)) {
         return true;
     }
     irx__failure *failure = record->failure = calloc(1, sizeof *failure);
-    if (failure) {
-        failure->tick = number_of(object, "tick", 0);
-        failure->at_ms = number_of(object, "at", 0);
-        read_runner(object, failure->runner);
-        irx__make_printable(failure->runner);
-        irx__failure_text(failure->name, sizeof failure->name,
-                          yyjson_get_str(yyjson_obj_get(object, "name")));
-        irx__failure_text(failure->message, sizeof failure->message,
-                          yyjson_get_str(yyjson_obj_get(object, "text")));
+    if (!failure) {
+        return false;
     }
-    return failure;
+    const int64_t index = number_of(object, "same", -1);
+    yyjson_val *texts = index >= 0 ? yyjson_arr_get(errors, (size_t)index) : object;
+    const bool is_of_last_run = index >= 0 && record->tick != IRX__NO_TICK;
+    failure->tick = number_of(object, "tick", is_of_last_run ? record->tick : 0);
+    failure->at_ms = number_of(object, "at", 0);
+    if (is_of_last_run) {
+        memcpy(failure->runner, record->runner, sizeof failure->runner);
+    }
+    read_runner(object, failure->runner);
+    irx__make_printable(failure->runner);
+    irx__failure_text(failure->name, sizeof failure->name,
+                      yyjson_get_str(yyjson_obj_get(texts, "name")));
+    irx__failure_text(failure->message, sizeof failure->message,
+                      yyjson_get_str(yyjson_obj_get(texts, "text")));
+    return true;
 }
 
-static bool read_record(yyjson_val *object, irx__tick_record *record)
+static bool read_record(yyjson_val *object, yyjson_val *errors, irx__tick_record *record)
 {
     const char *outcome = yyjson_get_str(yyjson_obj_get(object, "outcome"));
     const char *schedule = yyjson_get_str(yyjson_obj_get(object, "rule"));
@@ -188,12 +191,14 @@ static bool read_record(yyjson_val *object, irx__tick_record *record)
                   number_of(object, "failed", 0)},
         .interruptions = number_of(object, "cuts", 0),
         .manual = manual_run_of(yyjson_obj_get(object, "manual")),
+        .poll = irx__poll_record_of(yyjson_obj_get(object, "poll")),
     };
     read_steps(yyjson_obj_get(object, "steps"), record->steps);
     read_runner(object, record->runner);
     read_gaps(yyjson_obj_get(object, "gaps"), record->misses.gaps);
     irx__past_runs_read(record, yyjson_get_str(yyjson_obj_get(object, "runs")));
-    return read_failure(yyjson_obj_get(object, "error"), record) && (!schedule || record->schedule);
+    return read_failure(yyjson_obj_get(object, "error"), errors, record) &&
+           (!schedule || record->schedule);
 }
 
 static bool is_ledger(yyjson_val *root)
@@ -212,6 +217,7 @@ static bool is_ledger(yyjson_val *root)
 
 static bool read_jobs(irx__ticks *ticks, irx__page *page, yyjson_val *root)
 {
+    yyjson_val *errors = yyjson_obj_get(yyjson_obj_get(root, ""), "errors");
     yyjson_obj_iter each = yyjson_obj_iter_with(root);
     for (yyjson_val *key; (key = yyjson_obj_iter_next(&each));) {
         yyjson_val *value = yyjson_obj_iter_get_val(key);
@@ -231,7 +237,7 @@ static bool read_jobs(irx__ticks *ticks, irx__page *page, yyjson_val *root)
             continue;
         }
         irx__job_place(ticks, job, NULL);
-        const bool is_whole = read_record(value, &job->record);
+        const bool is_whole = read_record(value, errors, &job->record);
         irx__job_place(ticks, job, page);
         if (!is_whole) {
             return false;
@@ -356,6 +362,20 @@ static bool add_failure(yyjson_mut_doc *document, yyjson_mut_val *record,
            (!text[0] || yyjson_mut_obj_add_strcpy(document, to, "text", text));
 }
 
+static bool add_shared_failure(yyjson_mut_doc *document, yyjson_mut_val *object,
+                               const irx__tick_record *record, size_t index)
+{
+    const irx__failure *failure = record->failure;
+    const bool has_run = record->tick != IRX__NO_TICK && !record->is_brief;
+    yyjson_mut_val *to = yyjson_mut_obj_add_obj(document, object, "error");
+    return yyjson_mut_obj_add_int(document, to, "at", failure->at_ms) &&
+           yyjson_mut_obj_add_uint(document, to, "same", index) &&
+           ((has_run && failure->tick == record->tick) ||
+            yyjson_mut_obj_add_int(document, to, "tick", failure->tick)) &&
+           ((has_run && strcmp(failure->runner, record->runner) == 0) ||
+            yyjson_mut_obj_add_str(document, to, "runner", failure->runner));
+}
+
 static bool add_runs(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__tick_record *record,
                      size_t most)
 {
@@ -420,7 +440,12 @@ static bool add_record(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__
         ok = ok && yyjson_mut_obj_add_int(document, to, "dueMs", record->next);
     }
     if (record->pause.from_ms > 0) {
-        ok = ok && add_pause(document, to, &record->pause);
+        ok = ok && add_pause(document, to, &record->pause) &&
+             (record->pause.began_ms == record->pause.from_ms || is_tight ||
+              yyjson_mut_obj_add_int(document, to, "pausedAt", record->pause.began_ms));
+    }
+    if (record->poll.by > 0) {
+        ok = ok && irx__poll_record_add(document, to, &record->poll, is_tight);
     }
     if (record->manual.outcome != IRX_JOB_NONE && how < WITHOUT_STEPS) {
         ok = ok && add_manual_run(document, to, &record->manual);
@@ -477,6 +502,9 @@ static char *print(const irx__page *page, form how, size_t *length)
     yyjson_mut_val *root = yyjson_mut_obj(document);
     yyjson_mut_doc_set_root(document, root);
     const int64_t old_after_ms = old_failures_after(page, how);
+    const bool shares = how >= SHARED_ERRORS && how < WITHOUT_FAILURE;
+    const irx__shared_errors shared =
+        shares ? irx__shared_errors_of(page) : (irx__shared_errors){0};
     bool ok = root;
     for (const irx__job *job = page->jobs.first; ok && job; job = job->next) {
         if (!job->is_reset) {
@@ -484,19 +512,24 @@ static char *print(const irx__page *page, form how, size_t *length)
             const irx__failure *failure = job->record.failure;
             const bool shows_failure = failure && how < WITHOUT_FAILURE &&
                                        (failure->at_ms > old_after_ms || !has_old_failure(job));
+            const size_t index =
+                shows_failure ? irx__shared_error_index(&shared, failure) : shared.count;
             ok = to && add_record(document, to, &job->record, how) &&
-                 (!shows_failure || add_failure(document, to, failure, how)) &&
+                 (index < shared.count ? add_shared_failure(document, to, &job->record, index)
+                                       : !shows_failure || how == ONLY_SHARED_ERRORS ||
+                                             add_failure(document, to, failure, how)) &&
                  (how == WITHOUT_SUCCESS || add_attempts(document, to, &job->record));
         }
     }
     const bool has_reset = page->reset_ms > 0 && how < WITHOUT_SUCCESS;
     const bool is_declared = page->declared_term > 0 && how < WITHOUT_SUCCESS;
     const bool has_drain = page->drain.term > 0 && how < TIGHT;
-    if (ok && (page->has_more || has_reset || is_declared || has_drain)) {
+    if (ok && (page->has_more || has_reset || is_declared || has_drain || shared.count > 0)) {
         yyjson_mut_val *own = yyjson_mut_obj_add_obj(document, root, "");
         ok = (!page->has_more || yyjson_mut_obj_add_true(document, own, "more")) &&
              (!is_declared || yyjson_mut_obj_add_uint(document, own, "by", page->declared_term)) &&
              (!has_drain || add_drain(document, own, &page->drain)) &&
+             (shared.count == 0 || irx__shared_errors_add(document, own, &shared)) &&
              (!has_reset || yyjson_mut_obj_add_int(document, own, "reset", page->reset_ms));
     }
     char *text = ok ? yyjson_mut_write(document, 0, length) : NULL;

@@ -30,7 +30,10 @@ int irx__job_check_pages(const irx__ticks *ticks, const irx__job *job, irx_error
 /* ---- jobs.c: jobs by name and by page -------------------------------------------------------- */
 
 /* Null if it is unknown. */
-irx__job *irx__job_find(irx__ticks *ticks, const char *name);
+irx__job *irx__job_find(const irx__ticks *ticks, const char *name);
+/* The name of a poll's record. */
+enum { IRX__POLL_KEY_SIZE = sizeof IRX__POLL_PREFIX + IRX_JOB_NAME_MAX };
+const char *irx__poll_key(const char *name, char key[IRX__POLL_KEY_SIZE]);
 /* Makes the job if it is unknown. Null without memory. */
 irx__job *irx__job_get(irx__ticks *ticks, const char *name);
 /* Frees a job that has neither a record nor a call, unless a scheduler or a conflict needs it. */
@@ -43,6 +46,10 @@ void irx__job_set_scheduled(irx__ticks *ticks, irx__job *job, const char *schedu
 void irx__job_wake(irx__ticks *ticks, irx__job *job);
 /* Null: none is left. */
 irx__job *irx__job_take_woken(irx__ticks *ticks);
+
+/* ---- poll_format.c: what only a poll's record has, as JSON; declared in page_json.h ---------- */
+
+/* ---- shared_errors.c: errors that a page stores once; declared in page_json.h ---------------- */
 
 /* ---- page_format.c: a page as JSON ----------------------------------------------------------- */
 

@@ -98,7 +98,8 @@ suite_node() {
     computes node/install-browser scripts/bootstrap.sh chromium-headless-shell
     needs node/monitoring/50-status.test.js node/install-browser
     busy node/{package/25-test-runners,monitoring/50-status,compat/64-compat-raftq,feed/93-feed-sources,feed/94-feed-faults}.test.js
-    early node/install-{queues,browser} node/election/{09-event-loop,10-exit}.test.js
+    early node/install-{queues,browser} node/{election/{09-event-loop,10-exit},supervision/poll-operations}.test.js
+    early node/monitoring/status-producer.test.js
 }
 
 suite_types() {

@@ -329,7 +329,8 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    * the same call. Passes never overlap, a shutdown waits for one up to `drainLimit`, and its fenced adds belong to its term.
    *
    * A failure is an `error` event. After `resignAfter` failures in a row the member hands over, ever more rarely
-   * while no pass succeeds on it. `progressTimeout` is five minutes by default.
+   * while no pass succeeds on it. `progressTimeout` is five minutes by default. A minute without a success or progress is
+   * the problem `work-failing`. `jobs()`, `pauseJob()`, `resumeJob()`, `runNow()` and `abortJob()` also take polls.
    *
    * @example election.poll('reminders', 1000, async () => { for (const it of await due()) await remind(it); });
    */

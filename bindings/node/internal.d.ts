@@ -37,8 +37,10 @@ export const defaults: { readonly callTimeout: number };
 export function closeAll(): void;
 
 export function hasCode(error: unknown, ...codes: string[]): boolean;
-/** Whatever was thrown, for a log: its type, message, stack, fields and causes, without credentials. It never throws. */
-export function reportOf(error: unknown): string;
+/** Whatever was thrown, for a logger: a copy with its type, stack, fields and causes, without credentials. It never throws. */
+export function loggedError(story: string, error: unknown, advice?: string): Error;
+/** Has `current()` give work that has ended while `log` runs. */
+export function loggingFor(work: api.CurrentWork | undefined, log: () => void): void;
 /** An event's message, followed by the report of its cause if that says more. */
 export function logTextOf(error: Error): string;
 /** Takes the failed attempts of an election's or a group's jobs that are repeated. They are process warnings otherwise. */

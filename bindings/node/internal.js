@@ -9,7 +9,7 @@ const { IS_STARTED, JITTER_OFFSET } = require('./election/election.js');
 const { LEADER_EVENTS, USE } = require('./election/use.js');
 const { changedPackage } = require('./common/borrowed.js');
 const { FAILED_ATTEMPT, hasCode, isLoggedAttempt, logTextOf } = require('./common/error.js');
-const { reportOf } = require('./common/error-report.js');
+const { loggedError } = require('./common/error-report.js');
 const { JOB_NAME_RULE, isJobName } = require('./jobs/every.js');
 const {
   JOB_OPTIONS,
@@ -130,6 +130,8 @@ module.exports = {
   jobOptionNames,
   logAttempts,
   logTextOf,
+  loggedError,
+  loggingFor: current.loggingFor,
   metaOf,
   needsLedger,
   ofElection,
@@ -138,7 +140,6 @@ module.exports = {
   problemsOf,
   readLimits,
   readTime,
-  reportOf,
   setDetails,
   shown,
   statusPageWith,

@@ -29,7 +29,7 @@ export { FeedQueue, type FeedQueueOptions, LeaderFeeds } from './feed/feed-queue
 export { ForEachKey, type ForEachKeyOptions } from './keys/for-each-key.js';
 export { LeaderGuard } from './election/guard.js';
 export { LeaderInterval, type LeaderIntervalOptions } from './jobs/leader-interval.js';
-export { LeaderPoll } from './supervision/leader-poll.js';
+export { LeaderPoll, type LeaderPollOptions } from './supervision/leader-poll.js';
 export { LeaderElectionModule } from './module.js';
 export type {
   LeaderElectionFeatureOptions,

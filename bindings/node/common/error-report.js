@@ -207,4 +207,51 @@ function reportOf(error) {
   return masked(tried(() => textOf(error, new Set())) ?? 'an error that cannot be printed');
 }
 
-module.exports = { reportOf };
+/** A field as a logger may serialize it. An object becomes its text, which leaves credentials out. @param {string} key @param {unknown} value */
+function loggedField(key, value) {
+  if (typeof value === 'number' || typeof value === 'boolean' || value == null) return value;
+  if (typeof value === 'string' && !SECRET.test(key)) return masked(value);
+  const text = fieldText(key, value, { depth: 0, isOfClient: false, seen: new Set() });
+  return masked(text.slice(`${key}: `.length));
+}
+
+/** @param {object} target @param {object} properties */
+function hide(target, properties) {
+  for (const key of Reflect.ownKeys(properties))
+    Object.defineProperty(target, key, { value: Reflect.get(properties, key), writable: true, configurable: true });
+}
+
+/** @param {any} error @param {Set<unknown>} seen @returns {Error & Record<string, any>} */
+function copyOf(error, seen) {
+  const isOpen = isError(error) && viewOf(error) === error && !seen.has(error) && seen.size < ERRORS_MAX;
+  seen.add(error);
+  /** @type {Error & Record<string, any>} */
+  const copy = new Error(isOpen ? masked(tried(() => String(error.message)) ?? '') : reportOf(error));
+  if (!isOpen) return Object.assign(copy, { stack: copy.message });
+  // Not its prototype, whose methods may need private fields. Loggers take the type from the constructor's name.
+  const constructor = tried(() => error.constructor) ?? Error;
+  hide(copy, { constructor, name: masked(tried(() => nameOf(error)) || 'Error'), stack: masked(stackOf(error)) });
+  for (const [key, value] of entriesOf(error).slice(0, ITEMS_MAX))
+    if (!(key in copy) && key !== 'cause' && key !== 'toJSON')
+      copy[key] = isError(value) ? copyOf(value, seen) : loggedField(key, value);
+  const [cause, errors] = [tried(() => error.cause), tried(() => error.errors)];
+  if (cause !== undefined) hide(copy, { cause: copyOf(cause, seen) });
+  if (Array.isArray(errors) && !('errors' in copy))
+    hide(copy, { errors: errors.slice(0, ITEMS_MAX).map((it) => copyOf(it, seen)) });
+  return copy;
+}
+
+/**
+ * For a logger that takes an error apart: a copy without credentials, with the story before its message. As text, it is the report.
+ *
+ * @param {string} story @param {unknown} error @param {string} [advice]
+ */
+function loggedError(story, error, advice = '') {
+  const copy = tried(() => copyOf(error, new Set())) ?? new Error(reportOf(error));
+  const text = `${story}: ${reportOf(error)}${advice && `\n${advice}`}`;
+  copy.message = `${story}: ${copy.message}${advice && `. ${advice}`}`;
+  hide(copy, { toString: () => text, [inspect.custom]: () => text });
+  return copy;
+}
+
+module.exports = { loggedError, reportOf };

@@ -6,7 +6,7 @@ export interface CurrentWork {
   readonly leadership: Leadership;
   /** The same as `leadership.signal`. */
   readonly signal: AbortSignal;
-  /** In a job, and in the locks and leader-only calls inside it: the job's name in the ledger. */
+  /** In a job, and in the locks and leader-only calls inside it: the job's name in the ledger. In a pass, the poll's name. */
   readonly job?: string;
   /** In a job. */
   readonly tick?: number;
@@ -108,9 +108,14 @@ export interface PeriodicJob {
 
 export type JobOutcome = 'none' | 'running' | 'done' | 'failed' | 'interrupted';
 
-/** A job's last run. Times are Unix milliseconds. */
+/** A job's last run, or a poll's last recorded pass, whose `tick` is its start. Times are Unix milliseconds. */
 export interface JobRecord {
+  /** The name that `pauseJob()` and the others take. A poll that shares its name with a job is `poll:NAME`. */
   readonly job: string;
+  /** Every record has it, and `pausedAt`. They are optional only for tests that build a record by hand. */
+  readonly kind?: 'job' | 'poll';
+  /** A poll's own name. */
+  readonly name?: string;
   /** Null before the first run. */
   readonly tick: number | null;
   readonly outcome: JobOutcome;
@@ -136,6 +141,8 @@ export interface JobRecord {
   /** With a scheduler's `overlap: 'wait'`: the oldest tick behind a run. Absent until one has waited for half of `grace`. */
   readonly queuedTick?: number;
   readonly paused: boolean;
+  /** When the pause began, or when the last one did. */
+  readonly pausedAt?: number | null;
   /** When the pause ends, or when the last one did. */
   readonly pausedUntil: number | null;
   /** True if no live member schedules the job. False also where that is unknown. */

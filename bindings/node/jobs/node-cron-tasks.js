@@ -248,7 +248,7 @@ class Tasks {
         records ??= this.#election.jobs().catch(() => []); // a tick reports the same trouble
         task.joining = records.then((all) =>
           task.askForEarlierTicks(
-            all.find(({ job }) => job === name),
+            all.find(({ job, kind }) => job === name && kind === 'job'),
             grace,
           ),
         );

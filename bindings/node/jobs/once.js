@@ -4,11 +4,11 @@
 
 const { isDate } = require('node:util').types;
 const { checkName, checkOptions, refusal, withTypedErrors } = require('../common/arguments.js');
-const { frameOf, heldLocks, mayHaveQuit } = require('../supervision/current.js');
+const { frameOf, heldLocks, loggingFor, mayHaveQuit } = require('../supervision/current.js');
 const { tell, tellOfAttempt } = require('../common/error.js');
 const { summaryOf } = require('../common/thrown.js');
 const {
-  failure,
+  failureWithStory,
   isEnding,
   isInterruption,
   lateFailure,
@@ -218,7 +218,7 @@ class Jobs {
           // The application's own ticks need not be times.
           const what =
             SCHEDULER in options ? failedAt(job, tick) : `${failedAt(job)} at tick ${tick}`;
-          this.#logAttempt(`${what} (attempt ${attempt}), to be repeated`, error);
+          loggingFor(frame?.work, () => this.#logAttempt(`${what} (attempt ${attempt}), to be repeated`, error));
         }
       } finally {
         if (frame) nestedRuns.delete(frame);
@@ -247,7 +247,7 @@ class Jobs {
 
   /** The core's own warning has no stack, and comes only if the failure can be recorded. @param {string} story @param {unknown} error */
   #logAttempt(story, error) {
-    const failed = Object.assign(failure(story, error, 'HANDLER_FAILED'), { story });
+    const failed = failureWithStory(story, error, 'HANDLER_FAILED');
     queueMicrotask(() => tellOfAttempt(this.#election, failed));
   }
 

@@ -15,6 +15,8 @@ const { shown } = require('../common/values.js');
  */
 
 const RUN_NOW = 'interrex:run'; // IRX_RUN_NOW
+/** Before a poll's name. The bare name is the poll's only if no job has it. */
+const POLL_PREFIX = 'poll:';
 /** A method of an election, for our own schedulers, which may use another copy of this package. It takes a Find. */
 const OFFER_JOBS = Symbol.for('interrex.offerJobs');
 /** On a handler's error: nothing was done, so the call goes to the next leader. */
@@ -50,10 +52,11 @@ function startOf(finders, data) {
     const story = `job ${shown(job)} was not started: tick is ${shown(tick)}: it must be in the past`;
     throw new InterrexError(story, 'CONFIG');
   }
-  for (const find of typeof job === 'string' ? finders : []) {
-    const start = find(String(job));
-    if (start) return (signal, onStart) => start(signal, onStart, tick);
-  }
+  for (const name of typeof job === 'string' ? [job, POLL_PREFIX + job] : [])
+    for (const find of finders) {
+      const start = find(name);
+      if (start) return (signal, onStart) => start(signal, onStart, tick);
+    }
   const story = `job ${shown(job)} was not started: the leader does not schedule it; use a name that the job ledger lists`;
   throw new InterrexError(story, 'NO_HANDLER');
 }
@@ -81,4 +84,4 @@ function offerJobs(election, find) {
   election.handle(RUN_NOW, Object.assign(handler, { [AS_RIVAL]: asRival }));
 }
 
-module.exports = { AS_RIVAL, NOT_STARTED, OFFER_JOBS, RUN_NOW, offerJobs, runNow };
+module.exports = { AS_RIVAL, NOT_STARTED, OFFER_JOBS, POLL_PREFIX, RUN_NOW, offerJobs, runNow };

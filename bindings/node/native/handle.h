@@ -148,6 +148,11 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value Problems(const Napi::CallbackInfo &info);
     Napi::Value WorkFailing(const Napi::CallbackInfo &info);
     Napi::Value WorkDeclare(const Napi::CallbackInfo &info);
+    Napi::Value PollDeclare(const Napi::CallbackInfo &info);
+    Napi::Value PollHold(const Napi::CallbackInfo &info);
+    Napi::Value PollNote(const Napi::CallbackInfo &info);
+    Napi::Value PollIsAborted(const Napi::CallbackInfo &info);
+    Napi::Value CountAdds(const Napi::CallbackInfo &info);
     Napi::Value JobConflict(const Napi::CallbackInfo &info);
     Napi::Value Lock(const Napi::CallbackInfo &info);
     Napi::Value LockHolder(const Napi::CallbackInfo &info);

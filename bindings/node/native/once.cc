@@ -138,6 +138,15 @@ Napi::Value Handle::WorkFailing(const Napi::CallbackInfo &info)
     return info.Env().Undefined();
 }
 
+// countAdds(queue, outcome, count)
+Napi::Value Handle::CountAdds(const Napi::CallbackInfo &info)
+{
+    const std::string queue = info[0].ToString();
+    const auto outcome = static_cast<irx_add_outcome>(info[1].ToNumber().Int32Value());
+    irx_election_count_adds(election_, queue.c_str(), outcome, info[2].ToNumber().Uint32Value());
+    return info.Env().Undefined();
+}
+
 template <bool ShowsUrl> static int ReadProblems(irx_election *election, char **json)
 {
     return irx_election_problems(election, ShowsUrl, json);

@@ -5,10 +5,11 @@ const { argumentError } = require('../common/arguments.js');
 const { configError } = require('../common/error.js');
 const { asNumber } = require('../common/settings.js');
 const { refuseUnknown, shown } = require('../common/values.js');
-const { Bulks } = require('./bulk.js');
+const { Bulks, jobsIn } = require('./bulk.js');
 
 /** @import { Token } from '../index.js' */
 /** @import { Gate } from './gate.js' */
+/** @import { Jobs } from './outcomes.js' */
 /** @import { Fenced, Sign } from './gate-types.js' */
 
 class Adding {
@@ -39,9 +40,16 @@ class Adding {
    */
   method(view, prototype, name, { methods, flowsOf, scheduleOf }) {
     const gate = this.#gate;
-    /** Bad input is refused here, before anything is sent or counted. @param {Token} token @param {unknown[]} args */
-    const adder = (token, args) => {
-      const signed = methods[name](this.#signer(token), args);
+    /** @param {any[]} entries - the call's jobs or flows @returns {Jobs} */
+    const jobsOf = (entries) => ({
+      queue: gate.queueName(entries[0]),
+      count: flowsOf ? entries.reduce((sum, it) => sum + jobsIn(it), 0) : entries.length,
+      ids: [],
+      duplicates: 0,
+    });
+    /** Bad input is refused here, before anything is sent. @param {Token} token @param {unknown[]} args @param {Jobs} jobs */
+    const adder = (token, args, jobs) => {
+      const signed = methods[name](this.#signer(token, jobs.ids), args);
       return () => prototype[name].apply(view, signed);
     };
 
@@ -51,29 +59,38 @@ class Adding {
         /** @type {Token} All chunks belong to the leadership of the first. */
         let token;
         return this.#bulks.add(entries, async (part) => {
-          token = gate.token(writer ?? (token && { token, term: token.term }));
-          return gate.add(token, writer, adder(token, [part, ...rest]), flowsOf?.(part));
+          const jobs = jobsOf(Array.isArray(part) ? part : []);
+          try {
+            token = gate.token(writer ?? (token && { token, term: token.term }));
+            return gate.add(token, writer, adder(token, [part, ...rest], jobs), jobs, flowsOf?.(part));
+          } catch (error) {
+            throw gate.outcomes.refused(jobs, error);
+          }
         });
       };
     // Not async, which would cost each add three more promises.
     return (...args) => {
+      const entries = [args[0]];
+      const jobs = jobsOf(entries);
       try {
         const writer = gate.writer();
         const token = gate.token(writer);
+        const add = adder(token, args, jobs);
         const kept = scheduleOf?.(view, name, args);
-        if (!kept) return gate.add(token, writer, adder(token, args), flowsOf?.([args[0]]));
-        return gate.schedule(token, writer, args[0], kept, adder(token, args));
+        if (!kept) return gate.add(token, writer, add, jobs, flowsOf?.(entries));
+        return gate.schedule(token, writer, args[0], kept, add, jobs);
       } catch (error) {
-        return Promise.reject(error);
+        return Promise.reject(gate.outcomes.refused(jobs, error));
       }
     };
   }
 
-  /** @param {Token} token @returns {Sign} */
-  #signer({ term, incarnation }) {
+  /** @param {Token} token @param {unknown[]} ids - gets those of the jobs @returns {Sign} */
+  #signer({ term, incarnation }, ids) {
     const election = this.#gate.name;
     const origin = { election, term, incarnation };
     return (name, data, opts, isRepeated = opts?.repeat !== undefined) => {
+      if (opts?.jobId !== undefined) ids.push(opts.jobId);
       if (typeof data === 'function' || typeof data === 'symbol' || typeof data === 'bigint')
         throw argumentError(
           `the data of the job ${shown(name)} is ${shown(data)}: it cannot be serialized as JSON`,
@@ -87,6 +104,7 @@ class Adding {
           `the slot of the job ${shown(name)} is ${shown(slot)}: it must be a number or a non-empty string`,
         );
       signed.jobId = [election, slot].map(encodeURIComponent).join('-');
+      ids.push(signed.jobId);
       return signed;
     };
   }

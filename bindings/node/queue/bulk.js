@@ -119,4 +119,4 @@ class Bulks {
   }
 }
 
-module.exports = { Bulks, LARGE };
+module.exports = { Bulks, LARGE, jobsIn };

@@ -147,7 +147,7 @@ const flowsBehind = (gate) => (/** @type {any} */ flows) => {
     }
   };
   visit(flows);
-  return { queueName: flows?.[0]?.queueName, others: [...others] };
+  return [...others];
 };
 
 /** A mock, even an automatic one, lacks this data. @param {any} queue */

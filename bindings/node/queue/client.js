@@ -9,6 +9,7 @@ const { bindSocketTimeout } = require('../common/socket-timeout.js');
 const fences = require('../fence/redis.js');
 const { refusal } = require('../fence/token.js');
 const { merging } = require('./burst.js');
+const { counted, telling } = require('./duplicates.js');
 const { execute } = require('./execute.js');
 const { sendAsOne } = require('./one-script.js');
 const { scriptOf, scriptsIn } = require('./scripts.js');
@@ -27,10 +28,11 @@ function registersOf(resource, others) {
 }
 
 /**
- * The client behind the fence. `scripts`: name -> { lua, numberOfKeys } of those that add. `stands(key)` gives the
- * resources and the token, as text, under which something is added whose first key that is; or it throws.
+ * The client behind the fence. `given`: name -> { lua, numberOfKeys } of those that add. `stands(key)` gives the
+ * resources and the token, as text, under which something is added whose first key that is, and the jobs of its call; or it throws.
  */
-function fence(client, scripts, stands) {
+function fence(client, given, stands) {
+  const scripts = new Map([...given].map(([name, it]) => [name, { ...it, lua: telling(name, it.lua) }]));
   bindSocketTimeout(client);
   const commands = []; // by the number of registers, and by name
   // All at once, because a transaction knows only the commands that were defined before it began.
@@ -47,12 +49,12 @@ function fence(client, scripts, stands) {
 
   let last = {};
   const addOf = (name, args, home = args[0]) => {
-    const { resource, token, others } = stands(home);
+    const { resource, token, others, jobs } = stands(home);
     if (resource !== last.resource || token !== last.token || others !== last.others) {
       last = { resource, token, others, registers: registersOf(resource, others ?? []) };
       if (!commands[last.registers.length]) define(last.registers.length);
     }
-    return { name, args, proof: last };
+    return { name, args, proof: last, jobs };
   };
   // The command, and its words: the keys, the registers, the arguments, and the token for each register.
   const behind = ({ name, args, proof: { registers, token } }) => {
@@ -72,7 +74,8 @@ function fence(client, scripts, stands) {
   const sendAdd = merging(client, sendAlone, asOne);
   const send = (name, args) => {
     try {
-      return sendAdd(addOf(name, args));
+      const add = addOf(name, args);
+      return sendAdd(add).then((reply) => counted(reply, add.jobs));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -126,9 +129,11 @@ function transaction(client, kind, given, { scripts, addOf, behind, asOne }) {
     if (failure) throw failure;
     if (adds.length === 0) return open().exec(...args);
     const sent = !commands && args.length === 0 && asOne(adds);
-    if (!sent) return execute(client, open(), calls, args);
-    const results = await sent;
-    for (const [error] of results) if (error) throw error; // not every queue looks at them
+    const results = await (sent || execute(client, open(), calls, args));
+    for (const result of results ?? []) {
+      if (result[0]) throw result[0]; // not every queue looks at them
+      result[1] = counted(result[1], adds[0].jobs);
+    }
     return results;
   };
   // BullMQ awaits what each add returns, and compares it with 0.

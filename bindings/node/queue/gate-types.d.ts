@@ -22,8 +22,8 @@ export interface Fenced {
   /** An overlay of the queue. Its own properties are the fenced parts, which every view gets. */
   readonly base: object;
   readonly methods: Methods;
-  /** For a flow producer: the queue of the first root, and the resources of all queues that the flows add to. */
-  readonly flowsOf?: ((flows: any) => { queueName: string; others: string[] }) | undefined;
+  /** For a flow producer: the resources of all queues that the flows add to. */
+  readonly flowsOf?: ((flows: any) => string[]) | undefined;
   /** For a call that writes a schedule: a function that finds its job if it is unchanged. */
   readonly scheduleOf?: (
     view: any,

@@ -24,13 +24,15 @@ const { withClusterAdvice } = require('./cluster.js');
 const { declareWhileOpen } = require('./declared.js');
 const { isServerFault } = require('./faults.js');
 const { healthOf } = require('./health.js');
+const { Outcomes } = require('./outcomes.js');
 const { GROUP, watchPrefix } = require('./prefixes.js');
 const { NAMESPACE, registerNames } = require('./register.js');
 
 /** @import { Store } from './gate-types.js' */
+/** @import { Jobs } from './outcomes.js' */
 
 const leaderships = new AsyncLocalStorage(); // the one that during() was given
-const calls = new AsyncLocalStorage(); // the adding call under way: { gate, token, others, sent, isKept }
+const calls = new AsyncLocalStorage(); // the adding call under way: { gate, token, others, jobs, sent, isKept }
 // Where a view has its gate. Nest hands out proxies of what it provides, so a view is not known by its identity.
 const GATE = Symbol('interrex:gate');
 
@@ -73,6 +75,7 @@ class Gate {
     this.#election = election;
     this.#store = store;
     this.#health = healthOf(election);
+    this.outcomes = new Outcomes(election);
     this.#ahead = new Ahead(election, store.client ? 'that key' : 'its row in interrex_fences');
     this.name = election.toJSON().name;
     this.prefix = store.prefix;
@@ -100,6 +103,11 @@ class Gate {
     if (this.#store.client && !this.#hasWarned) tell(this.#election, 'warning', warning);
     this.#hasWarned = true;
   };
+
+  /** A flow counts for the queue of its root, and a bulk of flows for that of its first. @param {any} [flow] */
+  queueName(flow) {
+    return String(this.#queue.name ?? flow?.queueName ?? 'flows');
+  }
 
   /** The leadership that during() was given, or that of the caller's handler. */
   writer() {
@@ -130,7 +138,7 @@ class Gate {
     const resource = this.resource(key);
     if (call?.gate !== this) return { resource, token: print(this.token()) };
     call.sent = true;
-    return { resource, token: print(call.token), others: call.others };
+    return { resource, token: print(call.token), others: call.others, jobs: call.jobs };
   }
 
   /** True within an adding call that has sent nothing past the fence yet. */
@@ -151,16 +159,17 @@ class Gate {
   /**
    * Runs an adding call under this token, and counts it as progress of its writer and for the queue's health.
    *
-   * @param {any} token @param {any} writer @param {() => Promise<any>} add
-   * @param {{ queueName: string, others?: string[] }} [flows] - the queue of the first root, and all their resources
+   * @param {any} token @param {any} writer @param {() => Promise<any>} add @param {Jobs} [jobs] - none for a claim
+   * @param {string[]} [others] - the resources of all flows
    */
-  async add(token, writer, add, flows) {
-    const name = this.#queue.name ?? flows?.queueName ?? 'flows';
+  async add(token, writer, add, jobs, others) {
+    const name = jobs?.queue ?? this.queueName();
     const observed = this.#health.began(name, this.#queue, token);
     const call = {
       gate: this,
       token,
-      others: flows?.others,
+      others,
+      jobs,
       sent: false,
       isKept: false,
     };
@@ -170,20 +179,21 @@ class Gate {
         throw configError('this queue adds jobs in an unsupported way: a job was added unfenced');
       this.#health.ended(observed, hasJobs(added));
       if (added !== undefined && !call.isKept) noteProgress(writer);
+      if (jobs && hasJobs(added) && !call.isKept) this.outcomes.added(jobs);
       return added;
     } catch (error) {
       void this.#ahead.look(error, token);
       withClusterAdvice(error);
       if (isServerFault(error)) this.#health.failed(observed, error);
       else this.#health.ended(observed, false);
-      throw error;
+      throw jobs ? this.outcomes.refused(jobs, error) : error;
     } finally {
       call.gate = null; // timers and sockets that the call has begun keep its context
     }
   }
 
-  /** Writes a schedule unless `kept` finds it unchanged. @param {() => Promise<any>} kept @param {() => Promise<any>} add */
-  schedule(token, writer, id, kept, add) {
+  /** Writes a schedule unless `kept` finds it unchanged. @param {() => Promise<any>} kept @param {() => Promise<any>} add @param {Jobs} jobs */
+  schedule(token, writer, id, kept, add, jobs) {
     const write = async () => {
       // A deposed leader is refused even if it would change nothing, and cannot change what is read next.
       await this.#raise();
@@ -191,7 +201,7 @@ class Gate {
       Object.assign(calls.getStore(), job ? { isKept: true } : { sent: false });
       return job ?? add();
     };
-    return this.#inTurn(id, () => this.add(token, writer, write));
+    return this.#inTurn(id, () => this.add(token, writer, write, jobs));
   }
 
   /** Of overlapping calls for one schedule the last one counts, as on a plain queue, although each reads first. */

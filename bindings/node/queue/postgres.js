@@ -8,11 +8,13 @@ const { overlay } = require('./overlay.js');
 const { Database, fill, passing } = require('./postgres-database.js');
 
 /** @import { Gate } from './gate.js' */
+/** @import { Jobs } from './outcomes.js' */
 /** @import { Store } from './gate-types.js' */
 
-const texts = withTexts({}, { add: 'queue_add', large: 'queue_add_large', claim: 'queue_claim' });
+const texts = withTexts({}, { add: 'queue_add', large: 'queue_add_large', claim: 'queue_claim', jobs: 'queue_add_jobs' });
 const BULKS = ['add_jobs_bulk', 'add_flow'];
-const ADDING = ['add_job', ...BULKS, 'add_job_scheduler', 'update_job_scheduler'];
+const WITH_IDS = ['add_job', ...BULKS];
+const ADDING = [...WITH_IDS, 'add_job_scheduler', 'update_job_scheduler'];
 const MAY_ADD = /^add_(?!log$)/;
 const READS = /^(get|has|is)_/;
 /** What a socket's buffer takes without a reader. */
@@ -36,6 +38,12 @@ function queryOf(sql) {
   if (!query.startsWith('SELECT') || query.includes(';'))
     throw unsupported('its command is not a single query');
   return query;
+}
+
+/** From the row of queue_add_jobs.sql to the result that BullMQ knows. @param {any[]} rows @param {Jobs | undefined} jobs */
+function counted([{ before, ids, after, tracks }], jobs) {
+  if (jobs && tracks === 'on') jobs.duplicates += ids.length - (Number(after) - Number(before));
+  return { rows: ids.map((/** @type {string} */ id) => ({ id })) };
 }
 
 /** Whether the result, an id for each job, may exceed the buffer. It is smaller than the request. @param {string} command @param {unknown[]} params */
@@ -76,12 +84,12 @@ class PostgresFence {
   /** The methods that take the place of the backend's. */
   methods() {
     const plain = this.#plain;
-    const fenced = overlay(plain, { query: this.#send.bind(this) });
+    const fenced = Object.fromEntries(ADDING.map((it) => [it, overlay(plain, { query: this.#send.bind(this, it) })]));
     const large = overlay(plain, { query: this.#addLarge.bind(this) });
     /** @param {string} command @param {unknown[]} params */
     const run = async (command, params) => {
       if (ADDING.includes(command))
-        return (hasLargeResult(command, params) ? large : fenced).run(command, params);
+        return (hasLargeResult(command, params) ? large : fenced[command]).run(command, params);
       if (MAY_ADD.test(command) || (this.#gate().awaitsWrite && !READS.test(command)))
         throw unsupported(`its command ${command} is unknown`);
       return plain.run(command, params);
@@ -104,12 +112,13 @@ class PostgresFence {
   }
 
   raise() {
-    return this.#send(texts.claim, []);
+    return this.#send('claim', texts.claim, []);
   }
 
-  /** @param {string} sql - BullMQ's, or the claim @param {unknown[]} params */
-  #send(sql, params) {
-    const { resource, token } = this.#gate().stands();
+  /** @param {string} command @param {string} sql - BullMQ's, or the claim @param {unknown[]} params */
+  async #send(command, sql, params) {
+    const { resource, token, jobs } = this.#gate().stands();
+    const hasIds = WITH_IDS.includes(command);
     const query = (/** @type {string[]} */ fences) => {
       const known = this.#texts.get(sql);
       if (known?.fences === fences) return known.text;
@@ -117,24 +126,25 @@ class PostgresFence {
       const text =
         sql === texts.claim
           ? fill(sql, { fence })
-          : fill(texts.add, { query: queryOf(sql), fence });
+          : fill(hasIds ? texts.jobs : texts.add, { query: queryOf(sql), fence });
       this.#texts.set(sql, { fences, text });
       return text;
     };
-    return this.#database.query(query, [...params, resource, token]);
+    const result = await this.#database.query(query, [...params, resource, token]);
+    return hasIds ? counted(result.rows, jobs) : result;
   }
 
   /** A bulk's parameters are all texts. @param {string} sql @param {unknown[]} params */
   async #addLarge(sql, params) {
     const query = queryOf(sql).replace(/\$(\d+)/g, (_, n) => `($1[${n}])`);
-    const { resource, token } = this.#gate().stands();
+    const { resource, token, jobs } = this.#gate().stands();
     const at = params.length;
     const rows = await this.#database.call(
       (fences) =>
         fill(texts.large, { query, fence: passing(fences, `$1[${at + 1}]`, `$1[${at + 2}]`) }),
       [...params, resource, token],
     );
-    return { rows };
+    return counted(rows, jobs);
   }
 }
 

@@ -99,6 +99,11 @@ function outsideWork(fn) {
   else fn();
 }
 
+/** Has current() give work that has ended, so that a logger can name it. @param {CurrentWork | undefined} work @param {() => void} log */
+function loggingFor(work, log) {
+  store.run({ work, outer: [], isOpen: false, mayKnowOfLoss: false }, log);
+}
+
 // Shared getters, because V8 keeps whatever an object's own closures refer to until a full collection.
 const FRAME = Symbol('frame');
 /** @param {'mayKnowOfLoss' | 'hasSignal'} note @param {(leadership: Leadership) => unknown} pick */
@@ -217,6 +222,7 @@ module.exports = {
   hasRunningWork,
   heldLocks,
   isRevoked,
+  loggingFor,
   mayHaveQuit,
   noteAwareness,
   openFrames,

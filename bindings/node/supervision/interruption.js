@@ -41,6 +41,11 @@ function failure(story, cause, code) {
   return Object.assign(new InterrexError(message, code), { cause });
 }
 
+/** As failure(), for a logger that wants the story and the cause apart. @param {string} story @param {unknown} cause @param {string} code */
+function failureWithStory(story, cause, code) {
+  return Object.defineProperty(failure(story, cause, code), 'story', { value: story });
+}
+
 /**
  * The warning for an error that no caller will receive; null for an interruption.
  *
@@ -54,4 +59,4 @@ function lateFailure(caller, error, leadership, signal) {
   return failure(`the function of ${caller} was interrupted and then failed`, error, 'NOT_LEADER');
 }
 
-module.exports = { failure, isEnding, isInterruption, lateFailure };
+module.exports = { failure, failureWithStory, isEnding, isInterruption, lateFailure };

@@ -69,6 +69,8 @@ export interface Task {
   pace?(leadership: Leadership): Promise<void> | undefined;
   /** The handler has called `progress()`. A write does not count. */
   progressed?(): void;
+  /** Tells at once what a call does. The end of an interrupted call is not told. */
+  observe?(event: 'progressed' | 'done' | 'failed', error?: unknown): void;
   /** Makes a drain wait until the result is called. Null if the leadership takes no more work. */
   hold(leadership: Leadership): (() => void) | null;
   report(problem: Problem): void;
@@ -93,4 +95,13 @@ export interface Task {
 export interface PollTask extends Pick<Task, 'name' | 'report' | 'recovered'> {
   pass(leadership: Leadership): unknown;
   isAlone?(): boolean;
+}
+
+/** The core's calls for polls. */
+export interface PollHandle {
+  readonly isForTests?: boolean;
+  pollDeclare(name: string, interval: number, progressTimeout: number): void;
+  pollHold(name: string): number;
+  pollNote(name: string, event: number, errorName?: string, errorMessage?: string): void;
+  pollIsAborted(name: string): boolean;
 }

@@ -96,7 +96,7 @@ class Supervisor {
     this.#policy = policy;
     this.#task = task;
     this.#clock = clock;
-    if (task.noteFailing) this.#slowFailures = new SlowFailures(policy, task, clock);
+    if (task.noteFailing || policy.interval) this.#slowFailures = new SlowFailures(policy, task, clock);
   }
 
   /** Resolves when the handler has done its work, or will not be called again under this leadership. @param {Leadership} leadership */
@@ -128,6 +128,11 @@ class Supervisor {
     if (this.#call?.state !== 'running') return;
     this.#worked();
     if (this.#delay > 0) this.#recovered(this.#call.leadership);
+  }
+
+  /** Ends the running call as a failure, as a stall does. @param {Error} error */
+  abort(error) {
+    if (this.#call?.state === 'running') this.#interrupt(this.#call, 'error', error);
   }
 
   // ---- one call --------------------------------------------------------------------------------
@@ -171,6 +176,7 @@ class Supervisor {
       call.hasSucceeded = call.state === 'running';
       if (call.hasSucceeded) this.#recovered(leadership);
       if (call.hasSucceeded && !isEnding(leadership)) this.#worked();
+      if (call.hasSucceeded) this.#task.observe?.('done');
       if (call.hasSucceeded && !isEnding(own)) this.#task.returnedEarly?.();
     } catch (error) {
       if (!isEnding(own)) this.#fail(leadership, 'error', error);
@@ -259,6 +265,7 @@ class Supervisor {
     call.deadline?.refresh();
     if (cause !== WRITE) this.#task.progressed?.();
     this.#slowFailures?.progressed();
+    this.#task.observe?.('progressed');
     if (this.#policy.interval) {
       // A pass that adds the same job and then fails, again and again, makes progress each time.
       if (!call.isLong) return;
@@ -274,18 +281,23 @@ class Supervisor {
 
   /** @param {Call} call */
   #stalled(call) {
-    const { leadership } = call;
-    if (isEnding(leadership)) return; // the drain limit applies instead
-    const { progressTimeout = 0, drainLimit } = this.#policy;
     const error = new InterrexError(
-      `${this.#task.name} made no progress for ${progressTimeout} ms, and is aborted. If it was healthy, call ` +
+      `${this.#task.name} made no progress for ${this.#policy.progressTimeout} ms, and is aborted. If it was healthy, call ` +
         'leadership.progress() more often or raise progressTimeout',
       'TIMEOUT',
     );
+    this.#interrupt(call, 'timeout', error);
+  }
+
+  /** @param {Call} call @param {Problem['kind']} kind @param {Error} error */
+  #interrupt(call, kind, error) {
+    const { leadership } = call;
+    if (isEnding(leadership)) return; // the drain limit applies instead
+    const { progressTimeout = 0, drainLimit } = this.#policy;
     this.#become(call, 'stalled');
     call.deadline = this.#after(Math.min(progressTimeout, drainLimit), () => this.#abandon(call));
     call.scope?.abort(error);
-    this.#fail(leadership, 'timeout', error);
+    this.#fail(leadership, kind, error);
   }
 
   /** @param {Call} call */
@@ -305,6 +317,7 @@ class Supervisor {
     const delay = Math.max(this.#delay, interval ?? 0);
     this.#pauseFor(delay);
     if (kind !== 'overdue') this.#slowFailures?.ended(true);
+    this.#task.observe?.('failed', error);
     if (++this.#fruitless >= failingAfter) {
       // In a microtask, so that a group learns of the revocation first.
       const ended = () => queueMicrotask(() => this.#stopFailing());

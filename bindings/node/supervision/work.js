@@ -23,6 +23,7 @@ const { DEFAULTS, Supervisor } = require('./supervisor.js');
  * @property {() => boolean} isLeader
  * @property {(name: string, hasWork: boolean) => void} workDeclare
  * @property {(name: string, isFailing: boolean) => void} workFailing
+ * @property {(queue: string, outcome: number, count: number) => void} countAdds
  * @property {() => Member[]} members
  * @property {() => { id: string | null }} status
  */
@@ -56,12 +57,17 @@ class Work {
   lastSuccess(job) {
     /** @type {JobRecord[]} */
     const records = JSON.parse(this.#handle.jobs());
-    return records.find((record) => record.job === job)?.lastSuccess ?? null;
+    return records.find((it) => it.job === job && it.kind === 'job')?.lastSuccess ?? null;
   }
 
   /** Counts a failure in the metrics. */
   failed() {
     this.#handle.workFailed();
+  }
+
+  /** @param {string} queue @param {number} outcome - as irx_add_outcome @param {number} count */
+  countAdds(queue, outcome, count) {
+    if (count > 0) this.#handle.countAdds(queue, outcome, count);
   }
 
   /** Makes a drain wait until the result is called. @param {Leadership} leadership */
@@ -73,10 +79,10 @@ class Work {
     return null;
   }
 
-  /** A supervisor's call of a handler. @param {(leadership: Leadership) => unknown} handler @returns {Task['call']} */
-  callOf(handler) {
+  /** A supervisor's call of a handler. @param {(leadership: Leadership) => unknown} handler @param {{ job: string }} [details] @returns {Task['call']} */
+  callOf(handler, details) {
     return (leadership, onProgress) =>
-      settle(handler, leadership, supervisedFrame(leadership, onProgress));
+      settle(handler, leadership, supervisedFrame(leadership, onProgress, details));
   }
 
   /** Whether the application itself has ended this leadership. @param {Leadership} leadership */

@@ -146,6 +146,10 @@ class JobRecord(_JobFields):
     The attributes after ``schedule`` are not part of the tuple, which programs may unpack.
     """
 
+    kind: Literal["job", "poll"] = "job"
+    """A poll's record describes its last recorded pass, whose ``tick`` is its start."""
+    name: str | None = None
+    """A poll's own name. Its ``job`` is ``poll:NAME`` if a job has that name too."""
     retry_at: int | None = None
     """When the failed tick gets its next attempt, if one is planned."""
     skipped_tick: int | None = None
@@ -156,6 +160,8 @@ class JobRecord(_JobFields):
     unscheduled: bool = False
     """True if no live member schedules the job. False also where that is unknown."""
     paused: bool = False
+    paused_at: int | None = None
+    """When the pause began, or when the last one did."""
     paused_until: int | None = None
     """When the pause ends, or when the last one did."""
     manual: ManualRun | None = None

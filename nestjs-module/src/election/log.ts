@@ -5,7 +5,7 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Assignment, Election, Partitions } from 'interrex';
-import { isLoggedAttempt, logAttempts, logTextOf, ofGroup, reportOf } from 'interrex/internal';
+import { isLoggedAttempt, logAttempts, loggedError, logTextOf, ofGroup } from 'interrex/internal';
 import type { Partition } from '../partitions/group.js';
 
 /** The end of the line that logs an election; empty for the first leader. */
@@ -52,19 +52,26 @@ export function logGroup(group: Partitions<Partition>, name: string, logger: Log
   logTrouble(group as unknown as Troubled, name, logger);
 }
 
+/** The application's own error goes to the logger as an object, and the library's as text. */
+function loggedEvent(where: string, error: Error & { story?: string }): Error | string {
+  return error.story === undefined
+    ? `${where}: ${logTextOf(error)}`
+    : loggedError(`${where}: ${error.story}`, error.cause);
+}
+
 type Troubled = Pick<Election, 'on' | 'connected'>;
 
 function logTrouble(election: Troubled, name: string, logger: Logger, intercept?: Intercept): void {
   let away = false;
   election.on('error', (error) => {
     away ||= !election.connected;
-    logger.error(`${name}: ${logTextOf(error)}`);
+    logger.error(loggedEvent(name, error));
   });
   election.on('warning', (warning) => {
     if (isLoggedAttempt(warning) || intercept?.(warning)) return;
     logger.warn(`${name}: ${logTextOf(warning)}`);
   });
-  logAttempts(election, (story, error) => logger.error(`${name}: ${story}: ${reportOf(error)}`));
+  logAttempts(election, (story, error) => logger.error(loggedError(`${name}: ${story}`, error)));
   election.on('connected', (connected) => {
     if (connected && away) logger.log(`${name}: the backend is reachable again`);
     away &&= !connected;

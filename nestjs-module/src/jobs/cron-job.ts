@@ -8,10 +8,11 @@ import type { Calendar, JobPolicy, ScheduledJob, Thrown, Ticks } from 'interrex/
 import {
   effectiveOverlap,
   hasCode,
+  loggedError,
+  loggingFor,
   needsLedger,
   ofElection,
   Period,
-  reportOf,
   shown,
   TickPlanner,
   TickTimer,
@@ -191,7 +192,7 @@ export class LedgerJob implements ScheduledJob {
   }
 
   failed(story: string, error: unknown): void {
-    new Logger(LOG_CONTEXT).error(`${story}: ${reportOf(error)}`);
+    new Logger(LOG_CONTEXT).error(loggedError(story, error));
   }
 
   refused(error: unknown): void {
@@ -207,7 +208,7 @@ export class LedgerJob implements ScheduledJob {
 
   private failedUnrecorded(error: unknown): void {
     this.callErrorHook(error);
-    this.failed(`job ${shown(this.name)} failed`, error);
+    loggingFor(this.runs.lastUnrecorded, () => this.failed(`job ${shown(this.name)} failed`, error));
   }
 
   /** A startup hook cannot wait for the election, which starts after the last hook. */

@@ -1,7 +1,7 @@
 /** `@ForEachKey`: leaves its options for the explorer, which hands the method to the group's `runKeys`. */
 import type { Logger } from '@nestjs/common';
 import { InterrexError, type Key, type Leadership, type Partitions } from 'interrex';
-import { logTextOf, ofGroup, type Problem, outcomeOf, reportOf } from 'interrex/internal';
+import { loggedError, logTextOf, ofGroup, type Problem, outcomeOf } from 'interrex/internal';
 import { FOR_EACH_KEY } from '../common/constants.js';
 import { type InstanceMethodDecorator, methodOf, refuseGenerator } from '../common/decorators.js';
 import type { Partition } from '../partitions/group.js';
@@ -83,7 +83,7 @@ export function superviseKeys(
     name,
     call,
     report: (key: Key, problem: Problem) =>
-      logger.error(`${name(key)} failed${outcomeOf(problem)}: ${reportOf(problem.error)}`),
+      logger.error(loggedError(`${name(key)} failed${outcomeOf(problem)}`, problem.error)),
     warn: (_: Key, warning: Error) => logger.warn(logTextOf(warning)),
     reportListing: (error: Error) => logger.error(`${where}: ${logTextOf(error)}`),
   };

@@ -4,7 +4,7 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Leadership } from 'interrex';
-import { outcomeOf, type Problem, reportOf } from 'interrex/internal';
+import { loggedError, outcomeOf, type Problem } from 'interrex/internal';
 
 /** A method that has failed during the current leadership and has not recovered. */
 export interface WorkFailure {
@@ -27,7 +27,7 @@ export class Failures {
   /** Logs and records what a supervisor reports. */
   report(source: object, where: string, problem: Problem): void {
     this.record(source, where, problem.leadership);
-    this.logger.error(`${where} failed${outcomeOf(problem)}: ${reportOf(problem.error)}`);
+    this.logger.error(loggedError(`${where} failed${outcomeOf(problem)}`, problem.error));
   }
 
   record(source: object, where: string, leadership: Leadership): void {

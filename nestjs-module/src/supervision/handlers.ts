@@ -5,8 +5,8 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Election, Leadership } from 'interrex';
-import { earlyReturn, enter, isInterruption, ofElection, reportOf } from 'interrex/internal';
-import { configError } from '../common/settings.js';
+import { earlyReturn, enter, isInterruption, loggedError, ofElection } from 'interrex/internal';
+import { configError, shown } from '../common/settings.js';
 import { Failures } from './failures.js';
 import type { PollMethod } from './leader-poll.js';
 import { policyOf, type Supervision } from './supervision.js';
@@ -97,13 +97,14 @@ export class Handlers {
     this.add('elected', { where, call: (it) => supervisor.supervise(it as Leadership) });
   }
 
-  poll(name: string, handler: Handler, { election: _, interval, ...limits }: PollMethod): void {
+  poll(name: string, handler: Handler, { interval, limits }: PollMethod): void {
     const { where, call } = handler;
     const { polls } = ofElection(this.election);
     if (polls.has(name)) {
       throw configError(
-        `${where} would run twice at once, because two providers have that name. List the class in the providers of one ` +
-          'module, and export it from there. If they are different classes, rename one.',
+        `${where} would run twice at once, because two providers have a poll named ${shown(name)}. List the class in the ` +
+          'providers of one module, and export it from there. If both must run, rename one, or make the option name a ' +
+          'function that returns another name for each, such as name: (instance) => instance.pollName',
       );
     }
     polls.supervise(name, interval, limits, {
@@ -138,7 +139,7 @@ export class Handlers {
         work.failed();
         this.failures.record(handler, where, argument as Leadership);
       }
-      this.logger.error(`${where}: ${reportOf(error)}${failed ? `\n${NOT_RESTARTED}` : ''}`);
+      this.logger.error(loggedError(where, error, failed ? NOT_RESTARTED : ''));
     }
   }
 }

@@ -1,6 +1,6 @@
 /** `@LeaderPoll`: leaves metadata for the explorer, which makes the method a poll of its election. */
 import type { Leadership } from 'interrex';
-import { ofElection, readTime } from 'interrex/internal';
+import { isJobName, JOB_NAME_RULE, type Limits, ofElection, readTime } from 'interrex/internal';
 import {
   FEED_QUEUE,
   LEADER_CRON,
@@ -11,18 +11,30 @@ import {
 import { type HandlerDecorator, methodOf, refuseGenerator } from '../common/decorators.js';
 import { addInstanceState, type Method, stateOf } from '../common/instance-state.js';
 import { type DecoratedMethod, methodsOf, setMethodMetadata } from '../common/metadata.js';
-import { asNumber, configError } from '../common/settings.js';
+import { asName, asNumber, booleanOf, configError, shown } from '../common/settings.js';
+import type { JobName } from '../jobs/job-name.js';
 import { refuseSecondTimer } from '../jobs/timer-warnings.js';
 import { electionOf } from './leader-only.js';
 import {
   refusalAt,
-  type Supervision,
   supervisionOf,
   type WhileLeaderOptions,
 } from './supervision.js';
 
-export interface PollMethod extends Supervision {
+/** What {@link LeaderPoll} takes. */
+export interface LeaderPollOptions extends WhileLeaderOptions {
+  /** The poll's name in the job ledger, which keeps its pause under that name. Default `Class.method`. */
+  name?: JobName | undefined;
+  /** True: this instance does not have the poll. */
+  disabled?: boolean | string | undefined;
+}
+
+export interface PollMethod {
+  readonly election: string | undefined;
+  readonly pollName: JobName | undefined;
+  readonly isDisabled: boolean;
   readonly interval: number;
+  readonly limits: Limits;
 }
 
 const OTHER_CALLERS = {
@@ -43,21 +55,39 @@ const OTHER_CALLERS = {
  */
 export function LeaderPoll(
   interval: number | string,
-  options: WhileLeaderOptions = {},
+  options: LeaderPollOptions = {},
 ): HandlerDecorator<(leadership: Leadership) => PromiseLike<unknown>> {
   return (target: object, key: string | symbol, descriptor?: PropertyDescriptor) => {
     const method = methodOf('@LeaderPoll', target, key, descriptor);
     refuseGenerator('@LeaderPoll', key, method);
     const where = `@LeaderPoll on ${target.constructor.name}.${String(key)}`;
     if (typeof interval === 'string' && typeof asNumber(options) === 'number')
-      throw configError(`${where}: a poll is named after its method, so pass the interval alone`);
+      throw configError(
+        `${where}: the interval comes first, as in @LeaderPoll(${Number(options)}, { name: ${shown(interval)} })`,
+      );
+    const intervalMs = readTime('the interval', interval, refusalAt(where));
+    const { election, ...limits } = supervisionOf(options, where, ['name', 'disabled']);
+    const { name, disabled } = options;
     const poll: PollMethod = {
-      interval: readTime('the interval', interval, refusalAt(where)),
-      ...supervisionOf(options, where),
+      election,
+      pollName: name === undefined || typeof name === 'function' ? name : checkedName(name, where),
+      isDisabled: booleanOf(`${where}: disabled`, disabled) ?? false,
+      interval: intervalMs,
+      limits,
     };
     addInstanceState(target);
     setMethodMetadata(LEADER_POLL, poll, target, key, method);
   };
+}
+
+function checkedName(given: unknown, where: string): string {
+  const name = asName(given);
+  return isJobName(name) ? (name as string) : refusalAt(where)('name', name, JOB_NAME_RULE);
+}
+
+/** Undefined if the poll has the default name. */
+export function pollNameOf({ pollName }: PollMethod, instance: object, where: string): string | undefined {
+  return typeof pollName === 'function' ? checkedName(pollName(instance as never), where) : pollName;
 }
 
 /** Another caller's passes would overlap those of the poll. */

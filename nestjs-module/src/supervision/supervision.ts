@@ -30,7 +30,7 @@ export function refusalAt(where: string): Refuse {
   };
 }
 
-export function supervisionOf(options: WhileLeaderOptions, where: string): Supervision {
+export function supervisionOf(options: WhileLeaderOptions, where: string, others: string[] = []): Supervision {
   const refuse = refusalAt(where);
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
     refuse('the argument', options, "an object, such as { election: 'reports' }");
@@ -40,7 +40,7 @@ export function supervisionOf(options: WhileLeaderOptions, where: string): Super
     refuse('election', election, 'the name of an election');
   }
   const supervision = { election, ...readLimits(options, refuse) };
-  refuseUnknown(options, Object.keys(supervision), where);
+  refuseUnknown(options, [...Object.keys(supervision), ...others], where);
   return supervision;
 }
 

@@ -14,7 +14,7 @@ import {
   WhileLeader,
 } from '@interrex/nestjs';
 import { LeaderHealthIndicator } from '@interrex/nestjs/terminus';
-import type { Leadership } from 'interrex';
+import { current, type Leadership } from 'interrex';
 import type { TestElection } from 'interrex/testing';
 import { boot, closeAll, RecordingLogger, uniqueName, until } from '../support.js';
 
@@ -73,24 +73,55 @@ describe('@LeaderPoll', () => {
     }
   });
 
-  it('logs its failures, and is a problem until a pass succeeds', async () => {
+  it('logs and records its failures until a pass succeeds', async () => {
     const logger = new RecordingLogger();
+    const logged: [Error, string | undefined][] = [];
+    logger.error = (error: unknown) => logged.push([error as Error, current()?.job]);
     const providers = [Reminders, LeaderHealthIndicator];
     const app = await boot({ imports: [leading()], providers }, logger);
     const reminders = app.get(Reminders);
     const pass = () => LeaderElectionTestingModule.runJob(reminders, 'poll');
     const health = async () => (await app.get(LeaderHealthIndicator).check('it')).it as object;
     await pass();
-    reminders.error = new RangeError('no table');
+    reminders.error = new RangeError('no table at postgres://app:hunter2@db/shop');
     for (let n = 0; n < 3; n++) await assert.rejects(pass(), reminders.error);
-    while (!('problems' in (await health()))) await sleep(5);
-    const [problem] = await app.get(LeaderElectionService).problems();
-    assert.deepEqual([problem!.kind, problem!.name], ['work-failing', 'Reminders.poll']);
-    assert.match(JSON.stringify(logger), /@LeaderPoll on Reminders.poll failed \(attempt 3\)/);
+    await until('the third failure is logged', () => logged.length === 3);
+    const [error, job] = logged[2]!;
+    assert.deepEqual([error instanceof Error, error.name, job], [true, 'RangeError', 'Reminders.poll']);
+    assert.match(error.message, /@LeaderPoll on Reminders.poll failed \(attempt 3\): no table/);
+    assert.doesNotMatch(`${error.message} ${error.stack}`, /hunter2/);
+    const [record] = await app.get(LeaderElectionService).jobs();
+    assert.deepEqual([record!.job, record!.kind, record!.outcome], ['Reminders.poll', 'poll', 'failed']);
     assert.ok('failures' in (await health()));
     reminders.error = undefined;
     await pass();
     assert.ok(!('failures' in (await health())));
+  });
+
+  it('is paused and run under its name, and is absent where it is disabled', async () => {
+    const passes: (string | undefined)[] = [];
+    class Tenant {
+      readonly id = 'acme';
+
+      @LeaderPoll(HOUR, { name: (it: Tenant) => `due-${it.id}` })
+      async due() {
+        passes.push(current()?.job);
+      }
+
+      @LeaderPoll(1, { name: 'off', disabled: 'true' })
+      async off() {
+        passes.push('off');
+      }
+    }
+    const options = { name: uniqueName(), url: 'memory:' };
+    const app = await boot({ imports: [LeaderElectionModule.forRoot(options)], providers: [Tenant] });
+    const service = app.get(LeaderElectionService);
+    await until('the first pass', () => passes.length === 1);
+    await service.pauseJob('due-acme');
+    await service.runNow('due-acme');
+    assert.deepEqual(passes, ['due-acme', 'due-acme']);
+    const records = (await service.jobs()).map(({ job, paused }) => [job, paused]);
+    assert.deepEqual(records, [['due-acme', true]]);
   });
 
   it('refuses bad arguments where it is written', () => {
@@ -98,7 +129,7 @@ describe('@LeaderPoll', () => {
       LeaderPoll(...(given as [number]))({}, 'poll', { value: async () => {} });
     assert.throws(() => apply(), /the interval is undefined, but must be from 1/);
     assert.throws(() => apply('1s'), /the interval is "1s"/);
-    assert.throws(() => apply('due', 1000), /named after its method/);
+    assert.throws(() => apply('due', 1000), /the interval comes first, as in .*1000, . name: "due"/);
     assert.throws(() => apply(1000, { overlap: 'skip' }), /unknown option overlap/);
   });
 
@@ -119,7 +150,7 @@ describe('@LeaderPoll', () => {
     }
     @Module({ providers: [Reminders] })
     class Other {}
-    await refused({ imports: [Other], providers: [Reminders] }, /two providers have that name/);
+    await refused({ imports: [Other], providers: [Reminders] }, /two providers have a poll named/);
     @Injectable({ scope: Scope.REQUEST })
     class Scoped extends Reminders {}
     await refused({ providers: [Scoped] }, /Scoped.poll is never called/);

@@ -57,7 +57,7 @@ module.exports = {
 
     const problem = await incident.named('no-leader', 'shop', 30, { beside: ['feed-unowned'] });
     assert.doesNotMatch(await incident.remedy(problem, [1]), /replica/);
-    assert.match(problem.message, /Start or restart a candidate/);
+    assert.match(problem.message, /start or restart a candidate/);
     await site.start();
     await incident.cleared();
     await shopWorks(site);

@@ -62,7 +62,15 @@ async function main() {
   const { election } = app.get(LeaderElectionService);
   await election.whenCaughtUp();
   let queue, feeds, lock;
+  const passes = [];
   const actions = {
+    produce: () =>
+      void election.poll('due', 100, async () => {
+        const began = Date.now();
+        await sleep(50);
+        passes.push([began, Date.now()]);
+      }),
+    passes: () => passes,
     feed(port, count) {
       queue = new (load('bullmq').Queue)('mail', { connection: { host: '127.0.0.1', port } });
       feeds = Object.keys(POSITIONS).map((name) => openFeed(queue, election, name, count));

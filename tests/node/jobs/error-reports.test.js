@@ -6,7 +6,7 @@ const { EventEmitter } = require('node:events');
 const { it } = require('node:test');
 const { inspect } = require('node:util');
 const { Election, Partitions } = require('interrex');
-const { reportOf } = require('interrex/internal');
+const { loggedError, reportOf } = require('../../../bindings/node/common/error-report.js');
 const { freshName, leading, until } = require('../support/elections.js');
 
 const inMemory = () => ({ name: freshName(), url: 'memory:', timeout: 10_000 });
@@ -249,4 +249,24 @@ it('what inspect.custom returns is masked, and its failure reveals nothing', () 
   );
   const plain = { id: 7, [inspect.custom]: () => plain };
   assert.equal(reportOf({ plain }), '{ plain: { id: 7 } }');
+});
+
+it('a logger gets a copy of the error with its type, fields and causes, and no credentials', () => {
+  const url = 'postgres://app:hunter2@db/shop';
+  const cause = Object.assign(new Error(`refused at ${url}`), { code: 'ECONNREFUSED', port: 5432 });
+  const fields = { password: 'hunter2', config: { url, headers: { authorization: 'Basic hunter2' } } };
+  const error = Object.assign(new RangeError(`no table at ${url}`, { cause }), fields);
+  error.itself = error;
+  const logged = loggedError('poll "due" failed', error);
+
+  assert.ok(logged instanceof Error);
+  assert.deepEqual([logged.name, logged.constructor], ['RangeError', RangeError]);
+  assert.match(logged.message, /^poll "due" failed: no table at postgres:\/\/.*\*\*\*@db/);
+  assert.match(logged.stack, /error-reports\.test\.js/);
+  assert.deepEqual([logged.cause.code, logged.cause.port], ['ECONNREFUSED', 5432]);
+  assert.equal(String(logged), `poll "due" failed: ${reportOf(error)}`);
+  const whole = inspect(logged, { customInspect: false, showHidden: true, depth: 8 });
+  assert.doesNotMatch(whole + JSON.stringify(logged), /hunter2/);
+  assert.match(error.message, /hunter2/); // the application's own object is untouched
+  assert.equal(loggedError('it failed', 'a text').message, `it failed: ${reportOf('a text')}`);
 });

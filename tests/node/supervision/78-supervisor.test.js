@@ -112,8 +112,10 @@ async function play({ policy: overrides, alone = false, jobRuns = false, electio
     isAlone: () => alone,
     hasRunningJobs: () => jobRuns,
     giveUp: (why) => seen.giveUps.push(why),
-    noteWorking: (isWorking) => seen.working.push(isWorking),
+    ...(!policy.interval && {
+noteWorking: (isWorking) => seen.working.push(isWorking),
     noteFailing: (isFailing) => seen.failing.push([isFailing, clock.now]),
+}),
     report({ kind, error, failure }) {
       seen.reports.push(kind);
       if (kind === 'error' ? error !== thrown : error.code !== 'TIMEOUT') faults.push(error);

@@ -1,5 +1,5 @@
 'use strict';
-// poll() on real elections. tests/supervisor/cases.json has its timing.
+// poll() on real elections. tests/supervisor/cases.json has its timing, and poll-operations.test.js its record and alarm.
 
 const assert = require('node:assert/strict');
 const { once } = require('node:events');
@@ -117,22 +117,7 @@ describe('poll()', { concurrency: true }, () => {
     assert.match(errors[4].message, /^poll "due" failed \(attempt 5\), resigning .*no database/);
   });
 
-  it('is not to be moved back by the remedy for its former leader', async (t) => {
-    const [broken, healthy] = await pair(t);
-    broken.poll('due', 1, () => Promise.reject(new Error('no database')), QUICK);
-    healthy.poll('due', HOUR, () => {});
-    await until(() => healthy.isLeader(), 'it hands over');
-    for (const member of [broken, healthy]) {
-      const problem = await until(async () => {
-        const [found] = await member.problems();
-        return /Another instance leads now/.test(found?.message) && found;
-      }, 'it reports the former leader');
-      assert.match(problem.remedy, /^interrex status /);
-      assert.match(problem.message, /ignores its abort, restart that process/);
-    }
-  });
-
-  it('settles where it fails everywhere, and is a problem until it is stopped', async (t) => {
+  it('settles where it fails everywhere, until it is stopped', async (t) => {
     const members = await pair(t);
     const fail = () => Promise.reject(new Error('a bad row'));
     const polls = members.map((it) => it.poll('due', 5, fail, QUICK));
@@ -142,12 +127,6 @@ describe('poll()', { concurrency: true }, () => {
       members.map((it) => it.metrics().elected),
       [2, 1],
     );
-    const problems = async () => (await members[1].problems()).map((it) => `${it.kind} ${it.name}`);
-    while (!(await problems()).includes('work-failing due')) await sleep(50);
-    await until(async () => {
-      const [problem] = await members[1].problems();
-      return /^interrex resign /.test(problem?.remedy);
-    }, 'the remedy for a leader on which it fails');
     polls.forEach((it) => it.stop());
     const before = kept().length;
     await sleep(100);

@@ -99,12 +99,11 @@ def test_a_pass_finishes_before_the_handover_and_the_successor_begins_at_once(pa
     assert steps == [True, "ended", "successor"]
 
 
-def test_it_settles_where_it_fails_everywhere_and_is_a_problem(pair, caplog):
+def test_it_settles_where_it_fails_everywhere(pair, caplog):
     for member in pair:
         member.poll("due", 0.005, fail, **QUICK)
     eventually(lambda: caplog.text.count('poll "due" raised LookupError') > 25)
     assert [it.metrics()["elected"] for it in pair] == [2, 1]
-    eventually(lambda: ("work-failing", "due") in [(it.kind, it.name) for it in pair[1].problems()])
 
 
 def test_it_hands_over_again_to_a_member_that_has_joined_since(name):

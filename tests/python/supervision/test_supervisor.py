@@ -134,10 +134,12 @@ class Script:
         self.report("overdue", None)
 
     def note_working(self, is_working):
-        self.seen["working"].append(is_working)
+        if not self.supervisor.policy.interval:
+            self.seen["working"].append(is_working)
 
     def note_failing(self, is_failing):
-        self.seen["failing"].append([is_failing, round(self.now * 1000)])
+        if not self.supervisor.policy.interval:
+            self.seen["failing"].append([is_failing, round(self.now * 1000)])
 
     def give_up(self, cause):
         self.seen["giveUps"].append(cause)

@@ -5,7 +5,7 @@
 const { InterrexError, hasCode } = require('../../common/error.js');
 const { Flag } = require('../../common/signals.js');
 const { shown } = require('../../common/values.js');
-const { outsideWork } = require('../../supervision/current.js');
+const { loggingFor, outsideWork } = require('../../supervision/current.js');
 const { isInterruption } = require('../../supervision/interruption.js');
 const native = require('../../native/native.js');
 const { SCHEDULER, failedAt } = require('../once.js');
@@ -185,7 +185,10 @@ class TickPlanner {
   async #run(tick, options, onStart = () => {}) {
     /** @type {Thrown | undefined} */
     let thrown;
+    /** @type {JobRun | undefined} */
+    let started;
     const call = async (/** @type {JobRun} */ run) => {
+      started = run;
       onStart();
       try {
         await this.#job.run(run);
@@ -201,7 +204,7 @@ class TickPlanner {
       if (hasCode(error, 'CANCELLED') && error !== Reflect.get(options, 'signal')?.reason)
         thrown = { error, isInterruption: false };
       if (!thrown || thrown.error !== error) throw error;
-      if (!thrown.isInterruption) this.#job.failed(failedAt(this.#job.name, tick), error);
+      if (!thrown.isInterruption) loggingFor(started, () => this.#job.failed(failedAt(this.#job.name, tick), error));
       return thrown;
     }
   }

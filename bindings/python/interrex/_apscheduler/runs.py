@@ -104,7 +104,8 @@ class Runs:
         if self._records is None:
             self._records = {}
             with contextlib.suppress(InterrexError):  # a run reports the same trouble
-                self._records = {record.job: record for record in records(self._election._life)}
+                found = records(self._election._life)
+                self._records = {it.job: it for it in found if it.kind == "job"}
         return self._records.get(name)
 
     def add_manual(self, request: RunRequest, run: Run) -> None:

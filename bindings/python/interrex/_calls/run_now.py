@@ -13,6 +13,7 @@ from typing import Any, Generic, TypeVar
 
 from interrex._common.call_data import RUN_NOW, CallOutcome, decode_value, encode_failure
 from interrex._common.option_values import check_text
+from interrex._common.weak import weak_ref
 from interrex._errors import InterrexError, error_for
 from interrex._member.handlers import Incoming
 from interrex._member.life import Life
@@ -91,13 +92,37 @@ class _Offers:
 
     def __init__(self, life: Life) -> None:
         self.open: set[Offer[Any]] = set()
+        self.suspended: set[Offer[Any]] = set()
+        # Gives a call to the poll that it names, if there is one. A job of that name goes first.
+        self.to_poll: Callable[[RunRequest, str], bool] | None = None
+        self._life = weak_ref(life)
         self._close = life.handlers.close
 
     def __call__(self, call: Incoming) -> None:
         for offer in self.open.copy():
             offer.waiting[call.ticket] = call
             offer.wake()
-        self.decline_if_left(call)
+        if not self.is_left(call):
+            return
+        if (life := self._life()) is None or self.to_poll is None:
+            self._close(call)
+            return
+        request = RunRequest(life, call)
+        try:
+            name, request.tick = _job_and_tick(decode_value("the job name", call.data))
+        except InterrexError as error:
+            request.fail(error)
+        else:
+            self.answer_for_polls(request, name)
+
+    def answer_for_polls(self, request: RunRequest, name: Json) -> None:
+        """Settle a call that no open scheduler has taken."""
+        if self.to_poll and isinstance(name, str) and self.to_poll(request, name):
+            return
+        if self.suspended and not self.open:
+            request.close()
+        else:
+            request.fail(_not_scheduled(name))
 
     def is_left(self, call: Incoming) -> bool:
         """Whether no scheduler has taken it or still may; true for only one who asks."""
@@ -113,6 +138,13 @@ def _offers_of(life: Life) -> _Offers:
     offers = life.handlers.routes.setdefault(RUN_NOW, _Offers(life))
     assert isinstance(offers, _Offers)
     return offers
+
+
+def offer_polls(life: Life, to_poll: Callable[[RunRequest, str], bool]) -> None:
+    """Have the calls that no scheduler takes shown to ``to_poll``, which must not wait."""
+    _offers_of(life).to_poll = to_poll
+    with contextlib.suppress(InterrexError):  # a backend without calls still polls
+        life.handle.set_handled(RUN_NOW, True)
 
 
 def check_offered(life: Life, data: Json) -> None:
@@ -136,20 +168,23 @@ class Offer(Generic[J]):
 
     def open(self) -> None:
         self._offers.open.add(self)
+        self._offers.suspended.discard(self)
         with contextlib.suppress(InterrexError):  # closed or forked, which its runs report
             self._life.handle.set_handled(RUN_NOW, True)
 
     def suspend(self) -> None:
         """Leave calls to the next leader, until it is opened again."""
+        self._offers.suspended.add(self)
         self._offers.open.discard(self)
         while self.waiting:
             self._offers.decline_if_left(self.waiting.popitem()[1])
 
     def close(self) -> None:
-        """Let the core refuse calls, unless another scheduler takes them."""
-        if self._offers.open == {self}:
+        """Let the core refuse calls, unless another scheduler or a poll takes them."""
+        if self._offers.open == {self} and self._offers.to_poll is None:
             self._life.handle.set_handled(RUN_NOW, False)
         self.suspend()
+        self._offers.suspended.discard(self)
 
     def take(self) -> Iterator[tuple[RunRequest, J]]:
         """Yield the waiting calls for this scheduler's jobs, and refuse those for nobody's."""
@@ -165,5 +200,9 @@ class Offer(Generic[J]):
             self.waiting.pop(call.ticket, None)
             if found is not None and is_mine:
                 yield request, found
-            elif self._offers.is_left(call):
-                request.fail(error or _not_scheduled(name))
+            elif not self._offers.is_left(call):
+                continue
+            elif error:
+                request.fail(error)
+            else:
+                self._offers.answer_for_polls(request, name)

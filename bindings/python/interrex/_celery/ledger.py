@@ -143,7 +143,7 @@ class Ledger:
         self._pass_began: datetime | None = None
 
     def _read_records(self) -> None:
-        self._records = {record.job: record for record in self._election.jobs()}
+        self._records = {it.job: it for it in self._election.jobs() if it.kind == "job"}
         self._records |= {name: each.record for name, each in self._claims.items() if each.record}
 
     @contextlib.contextmanager

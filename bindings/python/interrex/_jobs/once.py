@@ -52,6 +52,7 @@ def _record_of(row: dict[str, Any]) -> JobRecord:
         duration=_duration_of(row),
     )
     record.skipped_tick, record.skips = row["skippedTick"], row["skips"]
+    record.kind, record.name, record.paused_at = row["kind"], row.get("name"), row["pausedAt"]
     record.retry_at = row["retryAt"]
     record.misses = row["misses"]
     record.unscheduled = row["unscheduled"]

@@ -273,7 +273,7 @@ class KeyTask(ElectionHost[W]):
         error = InterrexError(text, "STATE")
         if successor := self._successor():
             successor._refuse_calls(_failing(error))
-        self._report(error, None)
+        self.report(error, None)
 
     def give_up(self, cause: Cause) -> None:
         self._refuse_calls(_HUNG)
@@ -287,7 +287,7 @@ class KeyTask(ElectionHost[W]):
                 self.report_overdue()
                 successor._refuse_calls(_HUNG)
 
-    def _report(self, error: InterrexError, delay: float | None) -> None:
+    def report(self, error: InterrexError, delay: float | None) -> None:
         self.has_started = False
         # What an aborted call goes on to raise is no further failure.
         if delay is not None or self._run is None or self._run.revoked is None:
@@ -298,7 +298,7 @@ class KeyTask(ElectionHost[W]):
             self._end_start()
         self._revoke("this call of its key's task has failed")
         self.bell.ring()
-        super()._report(error, delay)
+        super().report(error, delay)
 
     # Changes of state.
 

@@ -43,7 +43,7 @@ class Author:
         for job in self._jobs:
             if reason := job.reason():
                 return reason
-        if any(run.stalled_at is not None for run in self._runs):
+        if any(run.stalled_at is not None and not run.revoked for run in self._runs):
             return "the calling work was aborted after its progress_timeout"
         return next((run.revoked for run in self._runs if run.revoked), None)
 

@@ -37,7 +37,7 @@ class CurrentWork:
     last_success: int | None = None
     """In a job, the latest tick whose run was done."""
     job: str | None = field(default=None, compare=False)  # as in JobRun
-    """In a job, its name in the ledger."""
+    """In a job, its name in the ledger. In a pass, the poll's name."""
 
 
 def current() -> CurrentWork | None:
@@ -66,6 +66,7 @@ class Work:
     key: str | None = None  # of the lock that it holds
     leadership: lead.Leadership | lead_aio.Leadership | None = None  # as `current` gives it
     abort: JobAbort | None = None  # of a job's run
+    job_name: str | None = None  # of the poll whose pass it is
     _jobs: tuple[weakref.ref[Work], ...] = ()  # that were requested inside of it
 
     def __init__(self, life: Life) -> None:
@@ -127,6 +128,8 @@ class Work:
             return outer
         key = None if self.is_leader_work else self.key
         found = replace(outer or CurrentWork(self.leadership), leadership=self.leadership, key=key)
+        if self.job_name is not None:
+            found = replace(found, job=self.job_name)
         partition = self._life.partition
         return found if partition is None else replace(found, partition=partition)
 

@@ -67,6 +67,11 @@ bool irx__py_is_handle(PyObject *object);
     _(has_running_jobs, irx__py_has_running_jobs, METH_NOARGS)                                     \
     _(work_declare, irx__py_work_declare, METH_VARARGS)                                            \
     _(work_failing, irx__py_work_failing, METH_VARARGS)                                            \
+    _(poll_declare, irx__py_poll_declare, METH_VARARGS)                                            \
+    _(poll_hold, irx__py_poll_hold, METH_VARARGS)                                                  \
+    _(poll_note, irx__py_poll_note, METH_VARARGS)                                                  \
+    _(poll_is_aborted, irx__py_poll_is_aborted, METH_VARARGS)                                      \
+    _(count_adds, irx__py_count_adds, METH_VARARGS)                                                \
     _(job_conflict, irx__py_job_conflict, METH_NOARGS)                                             \
     _(lock, irx__py_lock, METH_VARARGS)                                                            \
     _(lock_holder, irx__py_lock_holder, METH_VARARGS)                                              \

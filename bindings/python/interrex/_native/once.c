@@ -161,6 +161,20 @@ PyObject *irx__py_work_failing(PyObject *object, PyObject *arguments)
     return Py_NewRef(Py_None);
 }
 
+/* count_adds(queue, outcome, count) */
+PyObject *irx__py_count_adds(PyObject *object, PyObject *arguments)
+{
+    const char *queue;
+    int outcome;
+    unsigned long long count;
+    if (!PyArg_ParseTuple(arguments, "siK", &queue, &outcome, &count)) {
+        return NULL;
+    }
+    irx_election_count_adds(((irx__py_handle *)object)->election, queue, (irx_add_outcome)outcome,
+                            count);
+    return Py_NewRef(Py_None);
+}
+
 /* The text of the conflict, or None. */
 PyObject *irx__py_job_conflict(PyObject *object, PyObject *unused)
 {

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
 import threading
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Any
 
+from interrex._calls.run_now import RunRequest, offer_polls
 from interrex._common.background import LOGGER
 from interrex._common.option_values import check_text, checked_number, is_whole
 from interrex._errors import error_for
@@ -16,7 +15,8 @@ from interrex._jobs.every import check_unary
 from interrex._jobs.period_plan import check_name
 from interrex._jobs.reminder import remind
 from interrex._member.process import Waiting
-from interrex._supervision.supervised import Scope, election_policy
+from interrex._polls.passes import Poll, Request
+from interrex._supervision.supervised import election_policy
 from interrex._supervision.supervisor import Policy
 
 _LEAST_S, _MOST_S = 0.001, (2**31 - 1) // 1000  # as in Node.js
@@ -46,54 +46,11 @@ def _policy_of(wait: Waiting, given: dict[str, Any]) -> Policy:
     return election_policy(wait.life, policy, timeout)
 
 
-@dataclass(eq=False)
-class Request:
-    """A test's request for one pass."""
-
-    is_done: bool = False
-    error: BaseException | None = None
-
-
-@dataclass
-class Poll:
-    name: str
-    fn: Callable[[Any], Any]
-    policy: Policy
-    stops: int  # of its election, when it was added
-    is_stopped: bool = False
-    requests: list[Request] = field(default_factory=list)
-
-    def is_due(self) -> bool:
-        """Whether its pause ends early."""
-        return self.is_stopped or bool(self.requests)
-
-    @contextlib.contextmanager
-    def answering(self, wait: Waiting) -> Iterator[None]:
-        """Tell those who asked for a pass how this one has ended."""
-        requests = [self.requests.pop() for _ in range(len(self.requests))]
-        try:
-            yield
-        except Exception as error:
-            for request in requests:
-                request.error = error
-            raise
-        finally:
-            for request in requests:
-                request.is_done = True
-                wait.wake()
-
-
-class PollScope(Scope):
-    def __init__(self, wait: Waiting, poll: Poll) -> None:
-        super().__init__(wait, f'poll "{poll.name}"', poll.name)
-
-    def resign(self, *, after_jobs: bool = False) -> None:
-        LOGGER.warning("%s: resigning so that another instance can take over", self.what)
-        super().resign(after_jobs=after_jobs)
-
-
 class Polls:
     """The polls of one election, which outlast a stop."""
+
+    # False in a test, which expects the first pass at once. Nobody else can have paused its poll.
+    awaits_ledger = True
 
     def __init__(self, wait: Waiting) -> None:
         self._wait = wait
@@ -108,7 +65,7 @@ class Polls:
         check_text("poll's name", name)
         check_name(name, "poll's name")
         check_unary(fn, "poll", "the leadership")
-        poll = Poll(name, fn, _policy_of(self._wait, given), life.stops)
+        poll = Poll(name, fn, _policy_of(self._wait, given), life.stops, self.awaits_ledger)
         life.refuse_fork()
         life.handle.note_use()
         if life.partition is not None:
@@ -119,7 +76,10 @@ class Polls:
             if (replaced := self._polls.get(name)) and replaced.stops == life.stops:
                 advice = "stop it first, or use another name"
                 raise ValueError(f"poll() already has a poll named {name!r}: {advice}")
+            times = (poll.policy.interval, poll.policy.progress_timeout)
+            life.handle.poll_declare(name, *(round((it or 0) * 1000) for it in times))
             self._polls[name] = poll
+            offer_polls(life, self._take_call)
             if self._reminder is None and life.why_never_leads():
                 self._reminder = remind(self._warn_of_no_start)
         if replaced:
@@ -131,10 +91,26 @@ class Polls:
             poll.is_stopped = True
             if self._polls.get(poll.name) is poll:
                 del self._polls[poll.name]
+                self._life.handle.poll_declare(poll.name, 0, 0)
+        poll.decline_calls()
         self._wait.wake()
 
     def get(self, name: str) -> Poll | None:
-        return self._polls.get(name)
+        """Take its name with or without the prefix that it has in the job ledger."""
+        return self._polls.get(name.removeprefix("poll:")) or self._polls.get(name)
+
+    def _take_call(self, call: RunRequest, name: str) -> bool:
+        if (poll := self.get(name)) is None:
+            return False
+        if call.tick is not None:
+            why = f'poll "{poll.name}" was not started: a poll has no ticks'
+            call.fail(error_for("CONFIG", why))
+            return True
+        poll.requests.append(Request(call))
+        if poll.is_stopped or not self._life.handle.leads():
+            poll.decline_calls()
+        self._wait.wake()
+        return True
 
     def serve(self, begin: Callable[[Iterator[Poll]], Callable[[], bool]]) -> None:
         """Have ``begin`` start a thread or task for each name that needs one.

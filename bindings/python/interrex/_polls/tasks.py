@@ -15,8 +15,8 @@ from interrex._member.base import BaseElection
 from interrex._member.lead_aio import Leadership
 from interrex._member.tasks import Tasks
 from interrex._member.work import Declared
-from interrex._polls.polls import Poll, Polls, PollScope
-from interrex._supervision.supervisor import Supervisor
+from interrex._polls.passes import Poll, PollScope, PollSupervisor
+from interrex._polls.polls import Polls
 from interrex._supervision.tasks import TaskHost, supervise
 
 
@@ -24,6 +24,7 @@ class _Host(TaskHost[None]):
     def __init__(self, wait: Tasks, poll: Poll) -> None:
         super().__init__(wait, PollScope(wait, poll), self._pass)
         self._poll = poll
+        self.job = poll.name
         self._has_blocked = False
 
     def begin(self) -> bool:
@@ -32,6 +33,13 @@ class _Host(TaskHost[None]):
     async def pause(self, seconds: float | None) -> None:
         is_due = self._poll.is_due if seconds else lambda: self._poll.is_stopped
         await self._wait.until(lambda: is_due() or self.is_ending(), seconds)
+        if seconds:
+            await self.outlast_hold()
+
+    async def outlast_hold(self) -> None:
+        poll = self._poll
+        while not self.is_ending() and (seconds := poll.hold(self._wait.life.handle)):
+            await self._wait.until(lambda: poll.is_due() or self.is_ending(), seconds)
 
     async def _pass(self, leadership: Leadership) -> None:
         with self._poll.answering(self._wait):
@@ -48,14 +56,15 @@ class _Host(TaskHost[None]):
 
 async def _run(wait: Tasks, polls: Polls, poll: Poll) -> None:
     life, host = wait.life, _Host(wait, poll)
-    supervisor = Supervisor(poll.policy, host)
+    supervisor = PollSupervisor(poll, host, life.handle)
     with Declared(life, poll.name):
         while not poll.is_stopped and not polls.is_ending():
             await wait.until(lambda: poll.is_stopped or polls.is_ending() or life.handle.leads())
             if host.follow():
+                await host.outlast_hold()
                 await supervise(supervisor, host)
                 await host.pause(None)
-        supervisor.forget_failures()  # ends a report that would outlast the poll
+            poll.decline_calls()
 
 
 class TaskPolls(BaseElection):

@@ -15,8 +15,8 @@ from interrex._member.base import BaseElection
 from interrex._member.lead import Leadership
 from interrex._member.threads import Threads
 from interrex._member.work import Declared
-from interrex._polls.polls import Poll, Polls, PollScope
-from interrex._supervision.supervisor import Supervisor
+from interrex._polls.passes import Poll, PollScope, PollSupervisor
+from interrex._polls.polls import Polls
 from interrex._supervision.threads import ThreadHost, supervise
 
 
@@ -24,6 +24,7 @@ class _Host(ThreadHost[None]):
     def __init__(self, wait: Threads, poll: Poll) -> None:
         super().__init__(wait, PollScope(wait, poll), self._pass)
         self._poll = poll
+        self.job = poll.name
 
     def begin(self) -> bool:
         return not self._poll.is_stopped and super().begin()
@@ -31,6 +32,13 @@ class _Host(ThreadHost[None]):
     def pause(self, seconds: float | None) -> None:
         is_due = self._poll.is_due if seconds else lambda: self._poll.is_stopped
         self._wait.until(lambda: is_due() or self.is_ending(), seconds)
+        if seconds:
+            self.outlast_hold()
+
+    def outlast_hold(self) -> None:
+        poll = self._poll
+        while not self.is_ending() and (seconds := poll.hold(self._wait.life.handle)):
+            self._wait.until(lambda: poll.is_due() or self.is_ending(), seconds)
 
     def _pass(self, leadership: Leadership) -> None:
         with self._poll.answering(self._wait):
@@ -39,14 +47,15 @@ class _Host(ThreadHost[None]):
 
 def _run(wait: Threads, polls: Polls, poll: Poll) -> None:
     life, host = wait.life, _Host(wait, poll)
-    supervisor = Supervisor(poll.policy, host)
+    supervisor = PollSupervisor(poll, host, life.handle)
     with Declared(life, poll.name):
         while not poll.is_stopped and not polls.is_ending():
             wait.until(lambda: poll.is_stopped or polls.is_ending() or life.handle.leads())
             if host.follow():
+                host.outlast_hold()
                 supervise(supervisor, host)
                 host.pause(None)
-        supervisor.forget_failures()  # ends a report that would outlast the poll
+            poll.decline_calls()
 
 
 class ThreadPolls(BaseElection):
@@ -71,7 +80,8 @@ class ThreadPolls(BaseElection):
         """Call ``fn`` as soon as this member leads, and again ``interval`` after each pass.
 
         Every member makes the same call, which returns at once. Passes never overlap, a shutdown
-        waits for one up to ``drain_limit``, and its fenced adds belong to its term.
+        waits for one up to ``drain_limit``, and its fenced adds belong to its term. `jobs`,
+        `pause_job`, `resume_job`, `run_now` and `abort_job` also take polls.
 
         Parameters
         ----------

@@ -13,6 +13,7 @@ from typing import Any
 from interrex._errors import ConfigError
 from interrex._queue.bulk import Bulks
 from interrex._queue.gate import Gate
+from interrex._queue.outcomes import Jobs
 from interrex._queue.register import encoded
 from interrex._queue.schedule import kept_scheduler
 from interrex._types import Token
@@ -35,17 +36,24 @@ class Adding:
         self._view = view
 
     async def add(self, name: str, data: Any, opts: Options | None = None) -> Any:
-        token = self.gate.token()
-        signed = self._signed(token, name, data, opts)
-        return await self.gate.add(token, type(self._view).add, (self._view, name, data, signed))
+        with self._jobs([{"opts": opts}]) as jobs:
+            token = self.gate.token()
+            signed = self._signed(token, name, data, opts)
+            jobs.entries = [{"opts": signed}]
+            args = (self._view, name, data, signed)
+            return await self.gate.add(token, type(self._view).add, args)
 
     async def add_bulk(self, jobs: Iterable[Options]) -> Any:
         return await self._bulk(jobs, are_flows=False)
 
     async def add_flow(self, flow: Options, opts: Options | None = None) -> Any:
-        token = self.gate.token()
-        args = (self._view, self._signed_entry(token, flow), opts or {})
-        return await self.gate.add(token, type(self._view).add, args, [flow])
+        with self._jobs([flow]) as jobs:
+            token = self.gate.token()
+            jobs.entries = [self._signed_entry(token, flow)]
+            args = (self._view, jobs.entries[0], opts or {})
+            added = await self.gate.add(token, type(self._view).add, args, [flow])
+            jobs.are_sent = bool(added)  # a closed flow producer adds nothing
+            return added
 
     async def add_flows(self, flows: Iterable[Options]) -> Any:
         return await self._bulk(flows, are_flows=True)
@@ -60,8 +68,7 @@ class Adding:
         override: bool = True,
         producer_id: str | None = None,
     ) -> Any:
-        gate, view, token = self.gate, self._view, self.gate.token()
-        schedule = (job_scheduler_id, repeat_opts, job_name, job_data, self._stamped(token, opts))
+        gate, view = self.gate, self._view
 
         async def write() -> Any:
             if override:
@@ -71,22 +78,34 @@ class Adding:
                 if (job := await kept_scheduler(view, *schedule)) is not None:
                     return job
             args = (view, *schedule, override, producer_id)
-            return await gate.run(token, type(view).upsertJobScheduler, args)
+            job = await gate.run(token, type(view).upsertJobScheduler, args)
+            jobs.are_sent = bool(job)
+            return job
 
-        async with gate.turn(job_scheduler_id):
-            return await gate.observed(token, write())
+        with self._jobs([{}]) as jobs:
+            jobs.are_sent, token = False, gate.token()
+            stamped = self._stamped(token, opts)
+            schedule = (job_scheduler_id, repeat_opts, job_name, job_data, stamped)
+            async with gate.turn(job_scheduler_id):
+                return await gate.observed(token, write())
 
     async def _bulk(self, entries: Iterable[Options], *, are_flows: bool) -> Any:
         token: Token | None = None  # all chunks belong to the leadership of the first
 
         async def send(part: Sequence[Options]) -> Any:
             nonlocal token
-            token = self.gate.token(token)
-            args = (self._view, [self._signed_entry(token, it) for it in part])
-            flows = part if are_flows else ()
-            return await self.gate.add(token, type(self._view).addBulk, args, flows)
+            with self._jobs(part) as jobs:
+                token = self.gate.token(token)
+                jobs.entries = [self._signed_entry(token, it) for it in part]
+                args, flows = (self._view, jobs.entries), part if are_flows else ()
+                added = await self.gate.add(token, type(self._view).addBulk, args, flows)
+                jobs.are_sent = bool(added)
+                return added
 
         return await self.bulks.add(list(entries), send)
+
+    def _jobs(self, entries: Sequence[Any]) -> Jobs:
+        return Jobs(self.election._life, self.gate.name_of_queue(entries), entries)
 
     def _stamped(self, token: Token, opts: Options | None) -> dict[str, Any]:
         """Return the options of a job with its origin."""

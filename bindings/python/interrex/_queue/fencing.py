@@ -10,15 +10,18 @@ import copy
 import functools
 import re
 import sys
+import weakref
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
 from interrex import fence
+from interrex._common.weak import weak_ref
 from interrex._errors import ConfigError
 from interrex._member.base import BaseElection
 from interrex._queue.adding import Adding
 from interrex._queue.gate import Add, Gate, _refusing
 from interrex._queue.one_script import Batch, in_one_script
+from interrex._queue.outcomes import counted, telling
 from interrex._queue.postgres import PostgresFence, is_postgres
 from interrex._types import Token
 
@@ -41,9 +44,16 @@ def _proof(gate: Gate, key: str) -> tuple[list[str], str]:
     return list(map(_key, resources)), token
 
 
+async def _execute(known: weakref.ref[Any], *args: Any, **options: Any) -> list[Any]:
+    transaction: Any = known()
+    return list(map(counted, await type(transaction).execute(transaction, *args, **options)))
+
+
 def _queue_in(transaction: Any, script: Any, keys: Sequence[str], args: Iterable[Any]) -> Any:
     """Send a script's text with its first use: inside EXEC, NOSCRIPT would tear a flow."""
     sent: set[str] = vars(transaction).setdefault("_interrex_sent", set())
+    if not sent:
+        transaction.execute = functools.partial(_execute, weak_ref(transaction))
     if script.sha in sent:
         return transaction.evalsha(script.sha, len(keys), *keys, *args)
     sent.add(script.sha)
@@ -62,13 +72,14 @@ class _RedisFence:
     def install(self, gate: Gate) -> None:
         # Each producer has its own table of scripts, even on a shared client.
         for name in filter(_ADDS.match, list(self._commands)):
-            self._commands[name] = self._fenced(gate, self._commands[name].script)
+            self._commands[name] = self._fenced(gate, name, self._commands[name].script)
         if hasattr(self._backend, "addJobs"):
             proof = functools.partial(_proof, gate)
             self._backend.addJobs = in_one_script(self._backend, proof)
 
-    def _fenced(self, gate: Gate, lua: str) -> Add:
+    def _fenced(self, gate: Gate, name: str, original: str) -> Add:
         """Return what BullMQ calls in place of one of its scripts that add."""
+        lua = telling(name, original)
 
         @functools.cache
         def behind(registers: int) -> Any:
@@ -85,9 +96,9 @@ class _RedisFence:
             keys, args = [*keys, *registers], [*args, *tokens]
             if hasattr(client, "scripts"):
                 return _queue_in(client, script, keys, args)
-            return await _refusing(script(keys, args, client))
+            return counted(await _refusing(script(keys, args, client)))
 
-        run.script = lua  # type: ignore[attr-defined]  # as on the original, for feeds
+        run.script = original  # type: ignore[attr-defined]  # as on the original, for feeds
         return run
 
     async def claim(self, resource: str, token: Token) -> None:

@@ -154,12 +154,18 @@ class Gate:
     def note_progress(self) -> None:
         Author(self.election._life, LEADERSHIP.get()).note_progress()
 
+    def name_of_queue(self, flows: Sequence[Any]) -> str:
+        """Flows count for the queue of their first root."""
+        if self.queue_name:
+            return self.queue_name
+        root = flows[0] if flows and isinstance(flows[0], Mapping) else {}
+        return str(root.get("queueName", "flows"))
+
     def observed(self, token: Token, adding: Awaitable[Any], flows: Flows = ()) -> Awaitable[Any]:
-        """Count a call for the queue's health. Flows count for the queue of their first root."""
+        """Count a call for the queue's health."""
         if self.producer is None:
             return adding
-        name = self.queue_name or str(flows[0].get("queueName", "flows") if flows else "flows")
-        return self._health.watch(name, self.producer, token, adding)
+        return self._health.watch(self.name_of_queue(flows), self.producer, token, adding)
 
     def add(self, token: Token, add: Add, args: Sequence[Any], flows: Flows = ()) -> Awaitable[Any]:
         return self.observed(token, self.run(token, add, args, flows), flows)

@@ -11,6 +11,7 @@ from typing import Any, Self
 
 from interrex import _interrex, fence
 from interrex._queue.bulk import LARGE
+from interrex._queue.outcomes import counted
 
 Proof = Callable[[str], tuple[list[str], str]]  # from a key to the registers and the token
 
@@ -59,7 +60,7 @@ class Batch:
 
             text = replies[failed[0] - 1]
             raise ResponseError(text.decode(errors="replace") if isinstance(text, bytes) else text)
-        return replies
+        return list(map(counted, replies))
 
 
 class _Client:

@@ -15,6 +15,7 @@ from typing import Any
 from interrex import fence
 from interrex._errors import ConfigError
 from interrex._queue.gate import Gate, _refusing
+from interrex._queue.outcomes import note_duplicates
 from interrex._queue.postgres_database import Database, filled, passing
 from interrex._types import Token
 
@@ -71,22 +72,29 @@ class PostgresFence:
         self._database = Database(backend, may_create=may_create)
 
     def install(self, gate: Gate) -> None:
-        async def add(sql: str, params: Sequence[object]) -> Any:
+        async def add(command: str, sql: str, params: Sequence[object]) -> Any:
             (resource,), token = gate.proof(self.prefix)
-            return await self._send("queue_add", _query_of(sql), params, resource, token)
+            query = _query_of(sql)
+            if _has_large_result(command, params):
+                result = await self._send_large(query, params, resource, token)
+            elif command == "add_job" or command in _BULKS:
+                result = await self._send("queue_add_jobs", query, params, resource, token)
+            else:
+                return await self._send("queue_add", query, params, resource, token)
+            before, ids, after, tracks = result.rows[0]
+            if tracks == "on":
+                note_duplicates(len(ids) - (after - before))
+            result.columns, result.rows = ["id"], [(it,) for it in ids]
+            return result
 
-        async def add_large(sql: str, params: Sequence[object]) -> Any:
-            (resource,), token = gate.proof(self.prefix)
-            return await self._send_large(_query_of(sql), params, resource, token)
-
-        plain, fenced, large = (copy.copy(self._backend) for _ in range(3))
-        fenced.connection = SimpleNamespace(run=add)
-        large.connection = SimpleNamespace(run=add_large)
+        plain = copy.copy(self._backend)
+        fenced = {command: copy.copy(plain) for command in _ADDING}
+        for command, backend in fenced.items():
+            backend.connection = SimpleNamespace(run=functools.partial(add, command))
 
         async def run(command: str, params: Sequence[object], *args: Any, **options: Any) -> Any:
             if command in _ADDING:
-                backend = large if _has_large_result(command, params) else fenced
-                return await backend._run(command, params, *args, **options)
+                return await fenced[command]._run(command, params, *args, **options)
             if _MAY_ADD.match(command) or (gate.awaits_write() and not _READS.match(command)):
                 raise _unsupported(f"its command {command} is unknown")
             return await plain._run(command, params, *args, **options)

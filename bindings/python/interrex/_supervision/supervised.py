@@ -56,6 +56,8 @@ class Scope:
 class ElectionHost(Generic[W]):
     """Makes a handler's calls leader work of one election, and acts for their supervisor."""
 
+    job: str | None = None  # what `current` calls the work
+
     def __init__(self, wait: W, scope: Scope, token: Token | None = None) -> None:
         self.token = token  # of the leadership that the calls belong to
         self.scope = scope
@@ -71,6 +73,7 @@ class ElectionHost(Generic[W]):
     def begin(self) -> bool:
         """Begin the work of one call, unless the leadership is ending."""
         self._work = Work(self._wait.life)
+        self._work.job_name = self.job
         return self._work.begin() == self.token
 
     def finish(self) -> None:
@@ -96,7 +99,7 @@ class ElectionHost(Generic[W]):
         self._wait.life.status()  # raises if it is closed, which is not the handler's fault
         failure = InterrexError(f"{self.scope.what} raised {error!r}", "STATE")
         failure.__cause__ = error
-        self._report(failure, delay)
+        self.report(failure, delay)
 
     def report_stall(self, timeout: float, delay: float) -> None:
         text = (
@@ -104,7 +107,7 @@ class ElectionHost(Generic[W]):
             "aborted, and restarts once it has returned. Work that is only idle must call "
             "leadership.progress()"
         )
-        self._report(ElectionTimeout(text, "TIMEOUT"), None)
+        self.report(ElectionTimeout(text, "TIMEOUT"), None)
 
     def report_overdue(self) -> None:
         life = self._wait.life
@@ -148,7 +151,7 @@ class ElectionHost(Generic[W]):
         if not run.is_aborted and not self.is_ending():
             self.scope.note_early_return()
 
-    def _report(self, error: InterrexError, delay: float | None) -> None:
+    def report(self, error: InterrexError, delay: float | None) -> None:
         self._wait.life.handle.work_failed()
         cause = error if error.__cause__ is None else error.__cause__
         self._wait.life.report(cause, self.scope.work.kind, self.scope.work.name)

@@ -206,7 +206,7 @@ class Supervisor:
                 self._tell_working()
                 return self._after_failure() if self.policy.interval else self._delay
             if self.policy.interval and not was_told_to_end:
-                self._recover()
+                self.forget_failures()
                 return self.policy.interval
             if not was_told_to_end:
                 self._worked()
@@ -233,7 +233,7 @@ class Supervisor:
                 if self.policy.interval:
                     # A pass that adds the same job and then fails makes progress each time.
                     if run.progressed_at - run.began_at >= self.policy.reset_after:
-                        self._recover()
+                        self.forget_failures()
                     return
                 self._worked()
                 self._failures, self._is_failing = 0, False
@@ -277,7 +277,7 @@ class Supervisor:
                 self._check_overdue()
             elif timeout is not None and now() >= run.progressed_at + timeout:
                 self._stall(run, timeout)
-            elif self._may_outlast_failing() and now() >= run.began_at + self.policy.working_after:
+            elif self._is_failing and now() >= run.began_at + self.policy.working_after:
                 self._is_failing = False
                 self._tell_working()
             self._set_timer(self._next_deadline(run))
@@ -288,14 +288,6 @@ class Supervisor:
             self._run.supervisor = None
         self._run = self._awaited_since = None
         self.is_hung = False
-
-    def _may_outlast_failing(self) -> bool:
-        return self._is_failing and not self.policy.interval
-
-    def _recover(self) -> None:
-        self.forget_failures()
-        self._is_failing = False
-        self._tell_working()
 
     def _worked(self) -> None:
         """Note a success or progress, which says more than that a call has lasted."""
@@ -389,7 +381,7 @@ class Supervisor:
             deadlines.append(run.progressed_at + policy.progress_timeout)
         if policy.interval:
             deadlines.append(now() + _WATCH_S)
-        if self._may_outlast_failing():
+        if self._is_failing:
             deadlines.append(run.began_at + policy.working_after)
         return min(deadlines, default=None)
 

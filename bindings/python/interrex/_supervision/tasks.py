@@ -120,7 +120,8 @@ class TaskHost(ElectionHost[Tasks], Generic[R]):
     def abort(self) -> None:
         self._wait.wake()
         if self._body is not None:
-            self._body.cancel_soon("the work made no progress")
+            run = self._body.leadership._run
+            self._body.cancel_soon((run and run.revoked) or "the work made no progress")
 
 
 async def run_with_timeout(

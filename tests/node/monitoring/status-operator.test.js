@@ -2,21 +2,17 @@
 // What an operator does on the status page, in a browser: finding a job, copying a command, and reading it all.
 
 const assert = require('node:assert/strict');
-const { execFileSync, spawn } = require('node:child_process');
-const { createServer } = require('node:http');
-const path = require('node:path');
+const { exec, execFileSync, spawn } = require('node:child_process');
+const { hostname } = require('node:os');
 const { after, before, describe, it } = require('node:test');
+const { promisify } = require('node:util');
 const { Queue } = require('bullmq');
-const { chromium } = require('playwright-core');
 const { feedQueue } = require('interrex/bullmq');
 const { statusPage } = require('interrex/status');
-const { LIMIT_MS, leading, open, started, until } = require('../support/elections.js');
+const { leading, open, started, until } = require('../support/elections.js');
+const { PLAIN_HOST, serve, shows, withBrowser } = require('../support/monitoring/browser.js');
 const states = require('../support/monitoring/states.js');
 const { freePort, startRedis } = require('../support/redis.js');
-
-const BROWSER = 'chromium-headless-shell';
-const ROOT = path.join(__dirname, '..', '..', '..');
-const PLAIN_HOST = 'ops.test'; // unlike a loopback address, it is no secure context
 
 const PYTHON = `
 import sys, time, uvicorn
@@ -30,45 +26,11 @@ with Election(name="shop", url="memory:") as election:
 
 describe('an operator on the status page', () => {
   let store;
-  let browser;
+  const { newPage, withFixtures } = withBrowser();
   before(async () => {
-    execFileSync('scripts/bootstrap.sh', [BROWSER], { cwd: ROOT, stdio: 'inherit' });
     store = await startRedis();
-    browser = await chromium.launch({
-      executablePath: `/usr/bin/${BROWSER}`,
-      args: [`--host-resolver-rules=MAP ${PLAIN_HOST} 127.0.0.1`, '--no-proxy-server'],
-    });
   });
-  after(async () => {
-    await browser?.close();
-    await store?.stop();
-  });
-
-  async function serve(t, handler) {
-    const server = createServer(handler);
-    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
-    t.after(() => server.close().closeAllConnections());
-    return server.address().port;
-  }
-
-  async function newPage(t) {
-    const page = await browser.newPage();
-    t.after(() => page.close());
-    page.setDefaultTimeout(LIMIT_MS);
-    return page;
-  }
-
-  const shows = (page, selector, what) =>
-    until(
-      async () => what.test(await page.locator(selector).innerText()),
-      () => `${selector} says ${what}`,
-    );
-
-  async function withFixtures(t, host = '127.0.0.1') {
-    const port = await serve(t, statusPage(await leading(t, { name: 'shop', url: 'memory:' })));
-    const page = await newPage(t);
-    return { page, send: await states.openWithFixtures(page, `http://${host}:${port}/`) };
-  }
+  after(() => store?.stop());
 
   it('finds any job on every server, and can list them all', async (t) => {
     const url = `redis://127.0.0.1:${store.port}`;
@@ -113,6 +75,92 @@ describe('an operator on the status page', () => {
     const env = { ...process.env, INTERREX_URL: url };
     const printed = execFileSync('sh', ['-c', command], { env, encoding: 'utf8' });
     for (const name of names) assert.ok(printed.includes(name), name);
+  });
+
+  it('finds a name in any case and as it is shown, also after a reload, and runs its command', async (t) => {
+    const election = await leading(t, { name: 'names', url: store.url });
+    const secret = 'sync https://app:hunter2@crm.example/';
+    const names = [...Array.from({ length: 130 }, (_, i) => `tenant-${i}`), 'zÜbersicht', secret];
+    await Promise.all(names.map((name) => election.runOnce(name, 1, () => {})));
+    const page = await newPage(t);
+    await page.goto(`http://127.0.0.1:${await serve(t, statusPage(election))}/`);
+    const lists = (what) => until(async () => {
+      const listed = await page.locator('#jobs td:first-child .name').allTextContents();
+      return listed.length === 1 && what.test(listed[0]) && listed[0];
+    }, `only ${what} is listed`);
+
+    await page.fill('#filter', 'übersicht');
+    await lists(/^zÜbersicht$/);
+    await page.reload();
+    await lists(/^zÜbersicht$/);
+    assert.equal(await page.inputValue('#filter'), 'übersicht');
+
+    await page.fill('#filter', 'hunter2');
+    await shows(page, '#jobs', /No job has that in its name/);
+    await page.fill('#filter', 'sync h');
+    const shown = await lists(/\*\*\*/);
+    await page.fill('#filter', 'tenant');
+    await page.fill('#filter', shown);
+    await lists(/^sync/);
+
+    let runs = 0;
+    const soon = new Date(Date.now() + 3000);
+    const daily = `${soon.getUTCSeconds()} ${soon.getUTCMinutes()} ${soon.getUTCHours()} * * *`;
+    election.on('error', () => {});
+    election.every(secret, daily, () => assert.ok(runs++ > 0), { retry: true, timeZone: 'UTC' });
+    await shows(page, '#usage', /first set INTERREX_URL/);
+    await shows(page, '#problems', /--run/);
+    const remedy = await page.locator('#problems code').textContent();
+    assert.doesNotMatch(remedy, /hunter2/);
+    const env = { ...process.env, INTERREX_URL: store.url };
+    const sh = async (command) => (await promisify(exec)(command, { env })).stdout;
+    await sh(remedy);
+    await until(() => runs === 2, 'the run');
+
+    await shows(page, '#hosts', /lists the host and process of each id/);
+    const members = await sh(await page.locator('#hosts code').textContent());
+    assert.ok(members.includes(election.id.slice(0, 8)) && members.includes(hostname()), members);
+  });
+
+  it('reads the whole error that a hundred of five hundred jobs share', async (t) => {
+    const place = { name: 'crowd', url: store.url, links: 'off' };
+    const leader = await leading(t, place);
+    const message = `connect ECONNREFUSED 10.0.0.7:5432, ${'while reading the invoices, '.repeat(5)}at last`;
+    const run = (n) =>
+      leader.runOnce(`tenant-${n}`, 1, () => n % 5 === 0 && Promise.reject(new Error(message)));
+    await Promise.allSettled(Array.from({ length: 500 }, (_, n) => run(n)));
+    const reader = await started(t, { ...place, candidate: false });
+    const page = await newPage(t);
+    await page.goto(`http://127.0.0.1:${await serve(t, statusPage(reader, { details: true }))}/`);
+    await shows(page, '#verdict', /^100 problems$/);
+    const errors = (await reader.jobs()).map((it) => it.lastFailure?.message).filter(Boolean);
+    assert.deepEqual(errors, Array(100).fill(message));
+    assert.ok((await page.locator('#jobs').innerText()).includes(message));
+  });
+
+  it("sees on a dead instance's page who led then, and how long ago things were", async (t) => {
+    const { page, send } = await withFixtures(t);
+    await send(states.healthy);
+    await shows(page, '#jobs', /\s3 min ago/);
+    await page.evaluate('elapsed = 600_000');
+    await shows(page, '#who', /^At .*: web-1 led$/);
+    await shows(page, '#jobs', /\s13 min ago/);
+    assert.equal(await page.evaluate("getComputedStyle(document.querySelector('#who')).fontWeight"), '400');
+    await send(states.healthy);
+    await shows(page, '#who', /^web-1 leads$/);
+  });
+
+  it('keeps the focus on a command while other problems clear, and never gets another', async (t) => {
+    const { page, send } = await withFixtures(t);
+    const { problems } = states.broken;
+    const focused = () =>
+      page.evaluate("document.activeElement.previousElementSibling?.textContent ?? document.activeElement.id");
+    await send(states.broken);
+    await page.locator('#problems button').nth(1).focus();
+    await send({ ...states.broken, problems: problems.slice(1), problemCount: 3 });
+    assert.equal(await focused(), problems[1].remedy);
+    await send({ ...states.broken, problems: problems.slice(2), problemCount: 2 });
+    assert.equal(await focused(), 'verdict');
   });
 
   for (const host of ['127.0.0.1', PLAIN_HOST]) {

@@ -70,3 +70,11 @@ groups:
           summary: The tasks of {{ $value }} keys of {{ $labels.name }} keep failing
           description: interrex status names their owners, whose logs have the keys and errors.
           runbook_url: docs/operating/runbook.md#failing-keys
+
+      - alert: PauseForgotten
+        expr: max by (name, job_name) (interrex_job_open_pause_seconds) > 86400
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.job_name }} in {{ $labels.name }} has been paused for over a day'
+          description: The pause has no end. Resume it with interrex jobs, or pause it again with --until.
+          runbook_url: docs/operating/runbook.md#work-missing

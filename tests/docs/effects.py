@@ -64,10 +64,9 @@ ORDER_HAS_JOB = Effect(
 ONE_LEADS = Effect(r"\A\S+ leads, term \d+\n\Z")
 STEP = Effect(r"^a step of leader-only work, with token Token\(term=(?P<term>\d+)")
 QUEUED = Effect(
-    r"^added (\d+)$",
+    r"^added (remind-1042-\d+)$",
     lambda client, found: (
-        client.lrange("bull:emails:wait", 0, -1) == [f"remind-{found[1]}"]
-        and not client.exists("due")
+        found[1] in client.lrange("bull:emails:wait", 0, -1) and not client.exists("due")
     ),
     repeat=lambda client: client.zadd("due", {"1042": 0}),
 )

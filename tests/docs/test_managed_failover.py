@@ -287,7 +287,7 @@ def test_the_producer_and_its_workers_resume(library, kinds, managed, own_postgr
     )
     variables = {"REDIS_URL": managed.url, "DATABASE_URL": own_postgres.url}
     folder = tmp_path / "shop"
-    build(producer_files(BULL if library == "bull" else None), folder, checks_types=False)
+    build(producer_files(*[BULL] if library == "bull" else []), folder, checks_types=False)
     with Site(folder, variables, lambda: jobs_in_redis(managed.primary)) as site:
         site.end_traffic()  # it calls the replicas in turn, so their timeouts would add up
         site.add_replicas(2)

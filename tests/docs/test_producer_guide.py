@@ -1,9 +1,10 @@
 """The producers of the README and of docs/guides/bull.md, as printed: three replicas go through a
 slow query, a deploy, a kill, a freeze, a lost database and a restart of the queue's store, and each
-item gets one job. test_pages_nest.py runs the guide's unit test.
+occurrence of an item gets one job. test_pages_nest.py runs the guide's unit test.
 
-The only edits give addresses, turn the links between members off, and bind the web server to the
-loopback address. Each replica has its own routes to the servers, on which the faults happen.
+The only edits give addresses, turn the links between members off, limit a job's size, and bind the
+web server to the loopback address.
+Each replica has its own routes to the servers, on which the faults happen.
 """
 
 import asyncio
@@ -24,24 +25,26 @@ from typing import NamedTuple
 
 import pytest
 from conftest import LIMIT, free_port
-from pages import ROOT, applications, producer_files, producer_table
+from pages import PRODUCER_GUIDE, ROOT, applications, producer_files, producer_table
 from private_servers import RedisServer, suspend
 from redis import Redis, ResponseError
 from route import Route
 
 IN_FULL = os.environ.get("INTERREX_TESTS") == "all"
 BULL, POSTGRES, LOCK = "With @nestjs/bull", "On PostgreSQL", "A lock in the worker"
-# The section whose diff each case applies.
-CASES = {"bullmq": LOCK}
+BAD_ROW = "A row that fails"
+# The sections whose diffs each case applies.
+CASES = {"bullmq": [LOCK, BAD_ROW]}
 if IN_FULL:
-    CASES |= {"bull": BULL, "postgres": POSTGRES, "python": None}
+    CASES |= {"bull": [BULL], "postgres": [POSTGRES, BAD_ROW], "python": []}
 EDITS = {
     "name: 'mailer'": "links: 'off', name: 'mailer'",
     "name: 'shop-api'": "links: 'off', name: 'shop-api'",
     'Election("mailer"': 'Election("mailer", links="off"',
     'Election("customers"': 'Election("customers", links="off"',
     "?? 3000": "?? 3000, '127.0.0.1'",
-    "Redis('redis://localhost')": "Redis(process.env.DATABASE_URL ?? '')",
+    "Redis('redis://localhost',": "Redis(process.env.DATABASE_URL ?? '',",
+    "attempts: 5,": "attempts: 5, ...{ sizeLimit: 1000 },",
     "'redis://localhost'": "process.env.REDIS_URL",
 }
 # The run is too short to repay the CPU time of the optimizing compiler.
@@ -53,7 +56,7 @@ import { RemindersModule } from './reminders.module.js';
 await (await NestFactory.create(RemindersModule)).listen(process.env.PORT ?? 3000);
 """
 # The three steps of a pass, as they look on a route.
-READ, ADD, MARK = rb"zrangebyscore|FROM reminders", rb"remind-\d", rb"zrem\r|UPDATE reminders"
+READ, ADD, MARK = rb"zrangebyscore|FROM reminders", rb"remind-\d", rb"'zrem'|SET queued"
 JOB_KEY = re.compile(r"bull:emails:(\d+|(?:remind|welcome)-[^:]+)")
 # Python cannot consume Bull 4's jobs.
 BULL_WORKER = """
@@ -223,12 +226,23 @@ class Table:
         self.server = server
         server.say(producer_table())
 
-    def insert(self, ids):
-        rows = ", ".join(f"({id}, 'customer{id % 2}', now())" for id in ids)
-        self.server.say(f"INSERT INTO reminders OVERRIDING SYSTEM VALUE VALUES {rows}")
+    def insert(self, ids, at):
+        rows = ", ".join(f"({id}, 'customer{id % 2}', to_timestamp({at}))" for id in ids)
+        self.server.say(
+            f"INSERT INTO reminders OVERRIDING SYSTEM VALUE VALUES {rows} "
+            "ON CONFLICT (id) DO UPDATE SET due_at = excluded.due_at, queued = false"
+        )
+
+    def add_bad_row(self):
+        """It is the first that is due, and its job is too large."""
+        self.server.say(re.search(r"`(ALTER TABLE .*?)`", (ROOT / PRODUCER_GUIDE).read_text())[1])
+        self.server.say(
+            "INSERT INTO reminders OVERRIDING SYSTEM VALUE "
+            "VALUES (0, repeat('x', 2000), to_timestamp(0))"
+        )
 
     def is_done(self):
-        return not self.server.say("SELECT id FROM reminders WHERE NOT queued")
+        return not self.server.say("SELECT id FROM reminders WHERE NOT queued AND id > 0")
 
 
 class SortedSet:
@@ -237,8 +251,8 @@ class SortedSet:
     def __init__(self, server):
         self.server = server
 
-    def insert(self, ids):
-        self.server.call("ZADD", "due", *(word for id in ids for word in ("0", str(id))))
+    def insert(self, ids, at):
+        self.server.call("ZADD", "due", *(str(word) for id in ids for word in (at, id)))
 
     def is_done(self):
         return self.server.call("ZCARD", "due") == ":0"
@@ -255,7 +269,7 @@ class Producers(Site):
         read = jobs_in_postgres if self.is_postgres else jobs_in_redis
         super().__init__(folder, variables, lambda: read(store), has_signups)
         self.store, self.items, self.command = store, items, command
-        self.ids, self.numbers = [], itertools.count(1)
+        self.occurrences, self.numbers = set(), itertools.count(1)
 
     def start_replica(self):
         database = self.enter_context(Route(self.items.server))
@@ -272,10 +286,10 @@ class Producers(Site):
         before = {it: it.database.count(READ) for it in self.serving}
         return until(lambda: [it for it in before if it.database.count(READ) > before[it]])[0]
 
-    def make_due(self):
-        batch = list(itertools.islice(self.numbers, 4))
-        self.ids += batch
-        self.items.insert(batch)
+    def make_due(self, batch=None, at=1):
+        batch = batch or list(itertools.islice(self.numbers, 4))
+        self.occurrences |= {f"remind-{id}-{at}" for id in batch}
+        self.items.insert(batch, at)
         return batch
 
     def interrupt(self, route, step):
@@ -288,9 +302,10 @@ class Producers(Site):
     def finish(self, batch, seconds=30):
         """Waits until all is marked, and returns the terms that added the batch's jobs."""
         until(self.items.is_done, seconds)
-        terms = {job.id: job.term for job in self.jobs() if job.name == "remind"}
-        assert terms.keys() == {f"remind-{id}" for id in self.ids}
-        return [terms[f"remind-{id}"] for id in batch]
+        jobs = [job for job in self.jobs() if job.name == "remind"]
+        terms = {job.id.removesuffix(".000000"): job.term for job in jobs}
+        assert terms.keys() == self.occurrences
+        return [terms[f"remind-{id}-1"] for id in batch]
 
     def adds(self, batch):
         """How often each job was sent. In the queue, its id would hide a repetition."""
@@ -313,6 +328,16 @@ class Producers(Site):
         route.release()
         self.finish(batch)
         assert self.adds(batch) == [1] * len(batch)
+
+    def fall_due_again(self):
+        """One item gets another time between its add and its mark, and all get one afterwards."""
+        route = self.leader().database
+        batch = self.interrupt(route, MARK)
+        (added,) = (id for id in batch if self.adds([id]) == [1])
+        self.make_due([added], at=2)
+        route.release()
+        self.finish(batch)
+        self.finish(self.make_due(batch, at=3))
 
     def deploy(self):
         old = self.leader()
@@ -371,6 +396,7 @@ class Producers(Site):
     def go_through_faults(self, **loss):
         self.finish(self.make_due())  # Python sends its first add again, with the script
         self.slow_query()
+        self.fall_due_again()
         self.deploy()
         self.kill()
         self.thawed = self.freeze()
@@ -392,15 +418,15 @@ def test_the_producer_of_the_readme_gives_each_item_one_job(own_redis, tmp_path)
     own_redis.keep_writes()
     files = applications()["README.md: A queue producer in NestJS"] | {"main.ts": README_MAIN}
     build(files, tmp_path / "shop", checks_types=True)
-    # ioredis retries for minutes before two passes have failed. So the quick run imitates a proxy
-    # that has lost its server.
+    # Five passes time out in over a minute. So the quick run imitates a proxy that has lost its
+    # server.
     loss = {"seconds": 300} if IN_FULL else {"refusal": b"-ERR no upstream host\r\n"}
     with Producers(tmp_path / "shop", own_redis, SortedSet(own_redis), has_signups=False) as site:
         site.add_replicas(3)
         site.go_through_faults(**loss)
         site.restart_store()
         site.end_with_the_thawed_replica()
-        assert own_redis.call("LLEN", "bull:emails:wait") == f":{len(site.ids)}"
+        assert own_redis.call("LLEN", "bull:emails:wait") == f":{len(site.occurrences)}"
 
 
 @pytest.mark.timeout(400)
@@ -413,15 +439,23 @@ def test_the_producer_of_the_guide_gives_each_row_one_job(case, own_postgres, re
         store.keep_writes()
     folder = tmp_path / "shop"
     # test_pages_nest.py checks the types of the others, which also compile with BullMQ 5.
-    build(producer_files(CASES[case]), folder, checks_types=case == "postgres")
+    build(producer_files(*CASES[case]), folder, checks_types=case == "postgres")
     producer = [sys.executable, "producer.py"] if case == "python" else NEST
     consumer = ["node", "-e", BULL_WORKER] if case == "bull" else [sys.executable, "worker.py"]
 
-    with Producers(folder, store, Table(own_postgres), producer, producer is NEST) as site:
+    table = Table(own_postgres)
+    if BAD_ROW in CASES[case]:
+        table.add_bad_row()
+
+    with Producers(folder, store, table, producer, producer is NEST) as site:
         site.add_replicas(3)
         worker = site.start(*consumer)
         site.go_through_faults()
         site.end_traffic()
+        if BAD_ROW in CASES[case]:  # and no fault has set a good row aside
+            assert own_postgres.say("SELECT id FROM reminders WHERE retry_at > 'epoch'") == "0"
+            logs = "".join(it.output() for it in site.started)
+            assert '(queue "emails", job id "remind-0-0.000000")' in logs
 
         jobs = site.jobs()
         assert set(site.answers) == ({201} if site.has_signups else set())

@@ -80,13 +80,15 @@ async function handOver(member) {
 
 /**
  * The producer adds a fenced job for what is due, also after a handover. On a standby it adds none, and the plain queue still works.
- * `makeDue` stores the reminder of an id, and the ids count from 1.
+ * `makeDue` stores the reminder of an id, and the ids count from 1. It is due at the time 0.
  */
 async function addsReminders(makeDue) {
   const queue = app.get(getQueueToken('emails'));
+  const jobOf = async (id) =>
+    (await queue.getJobs(['waiting'])).find((job) => new RegExp(`^remind-${id}-0(\\.0+)?$`).test(job.id));
   await makeDue(1);
-  await until(() => queue.getJob('remind-1'));
-  const { name, opts } = await queue.getJob('remind-1');
+  await until(() => jobOf(1));
+  const { name, opts } = await jobOf(1);
   assert.deepEqual([name, opts.interrex.term], ['remind', service.term]);
 
   await service.setEligible(false);
@@ -94,14 +96,14 @@ async function addsReminders(makeDue) {
   await queue.add('welcome', {});
   assert.equal(await queue.getWaitingCount(), 2);
   await service.setEligible(true);
-  await until(() => queue.getJob('remind-2'));
-  assert.equal((await queue.getJob('remind-2')).opts.interrex.term, service.term);
+  await until(() => jobOf(2));
+  assert.equal((await jobOf(2)).opts.interrex.term, service.term);
 }
 
 async function pollsTable() {
   await boot((await load('app.module.js')).AppModule);
   const db = app.get((await import('pg')).Pool);
-  await addsReminders(() => db.query("INSERT INTO reminders VALUES (DEFAULT, 'ada', now())"));
+  await addsReminders(() => db.query("INSERT INTO reminders VALUES (DEFAULT, 'ada', 'epoch')"));
   await service.setEligible(false);
   assert.equal((await db.query('SELECT FROM reminders WHERE queued')).rowCount, 2);
   await db.end();

@@ -189,7 +189,7 @@ def producer(site: Site, is_loop: bool = False) -> Program:
     page = Printed("guides/bull.md", "In NestJS", "ts", "reminders.ts").swap("1000", "50")
     page.swap("poll() {", "poll({ term }: any) {")
     add = "this.emails.add('remind', { customer }"
-    printed = add + ", { jobId: `remind-${id}` })"
+    printed = add + ", { jobId: `remind-${id}-${due}` })"
     page.swap(printed, f"probe.add(term, (jobId) => {add}, {{ jobId }}))")
     if is_loop:
         _as_supervised_loop(page)

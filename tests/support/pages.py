@@ -141,13 +141,14 @@ def with_feed(section: str) -> Block:
     return dataclasses.replace(program, text=patched(program.text, diff))
 
 
-def producer_files(variant: str | None = None) -> dict[str, str]:
-    """The files of the guide to producers, after the diff in the section `variant`."""
+def producer_files(*variants: str) -> dict[str, str]:
+    """The files of the guide to producers, after the diffs in the sections `variants`."""
     blocks = blocks_of(PRODUCER_GUIDE)
     files = {block.file: block.text for block in blocks if block.file}
-    if variant:
-        (diff,) = (it for it in blocks if (it.section, it.language) == (variant, "diff"))
+    if variants:
         del files["reminders.test.ts"]  # the diffs do not cover it
+    for variant in variants:
+        (diff,) = (it for it in blocks if (it.section, it.language) == (variant, "diff"))
         for old, new in hunks(diff):
             assert any(old in text for text in files.values()), f"{diff}: no file has\n{old}"
             files = {name: text.replace(old, new) for name, text in files.items()}

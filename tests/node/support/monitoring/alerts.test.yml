@@ -149,3 +149,20 @@ tests:
               description: interrex check and the status page show the cause and a command to run.
               runbook_url: docs/operating/runbook.md#job-failed
       - { eval_time: 4m, alertname: InterrexProblem }
+
+  # A pause without an end becomes a day old, and is then resumed.
+  - interval: 15s
+    input_series:
+      - series: interrex_job_open_pause_seconds{name="shop", job_name="reminders", instance="a"}
+        values: 86280+15x16 stale
+    alert_rule_test:
+      - { eval_time: 1m, alertname: PauseForgotten }
+      - eval_time: 3m
+        alertname: PauseForgotten
+        exp_alerts:
+          - exp_labels: { name: shop, job_name: reminders, severity: warning }
+            exp_annotations:
+              summary: reminders in shop has been paused for over a day
+              description: The pause has no end. Resume it with interrex jobs, or pause it again with --until.
+              runbook_url: docs/operating/runbook.md#work-missing
+      - { eval_time: 5m, alertname: PauseForgotten }

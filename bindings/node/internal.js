@@ -79,6 +79,7 @@ function enter(leadership, details, fn) {
   return current.enter(work, () => fn(work));
 }
 
+const { loggingFor } = current;
 const whenAbandoned = () => current.openFrames().at(0)?.run?.abandoned;
 
 /** @param {any} feed @returns {Promise<void>} */
@@ -131,7 +132,7 @@ module.exports = {
   logAttempts,
   logTextOf,
   loggedError,
-  loggingFor: current.loggingFor,
+  loggingFor,
   metaOf,
   needsLedger,
   ofElection,

@@ -22,7 +22,7 @@ const place = { name: 'billing', url: process.env.REDIS_URL };
 const printed = [];
 console.log = (...words) => printed.push(words.join(' '));
 const errors = [];
-const logger = { log() {}, warn() {}, error: (error) => errors.push(error) };
+const logger = { log() {}, warn() {}, error: (error) => errors.push(String(error)) };
 
 async function until(check) {
   const signal = AbortSignal.timeout(LIMIT_MS);
@@ -85,7 +85,9 @@ async function handOver(member) {
 async function addsReminders(makeDue) {
   const queue = app.get(getQueueToken('emails'));
   const jobOf = async (id) =>
-    (await queue.getJobs(['waiting'])).find((job) => new RegExp(`^remind-${id}-0(\\.0+)?$`).test(job.id));
+    (await queue.getJobs(['waiting'])).find((job) =>
+      new RegExp(`^remind-${id}-0(\\.0+)?$`).test(job.id),
+    );
   await makeDue(1);
   await until(() => jobOf(1));
   const { name, opts } = await jobOf(1);

@@ -64,9 +64,9 @@ static void a_close_records_what_has_ended_and_what_has_not(void **state)
     irx_election_close(e);
     e = open_election(url, "billing", "candidate", "false", NULL);
     assert_int_equal(irx_election_start(e), 0);
-    expect_jobs(
-        e, "{\"job\":\"ended\",\"tick\":1,\"outcome\":\"done\",\"attempt\":1,\"runner\":\"one\"");
-    expect_jobs(e, "{\"job\":\"open\",\"tick\":1,\"outcome\":\"interrupted\"");
+    expect_jobs(e, "{\"job\":\"ended\",\"kind\":\"job\",\"tick\":1,\"outcome\":\"done\","
+                   "\"attempt\":1,\"runner\":\"one\"");
+    expect_jobs(e, "{\"job\":\"open\",\"kind\":\"job\",\"tick\":1,\"outcome\":\"interrupted\"");
     ask(e, (irx_once){.job = "waits", .tick = 1}); /* and is freed with the handle */
     irx_election_close(e);
 }

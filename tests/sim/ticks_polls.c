@@ -108,6 +108,18 @@ static void a_rare_pass_is_written_at_once_and_so_is_a_requested_one(void **stat
     assert_true(page_has("'tick':1800003610000") && !is_failing());
 }
 
+static void a_pass_that_is_requested_during_a_pause_is_written_at_once(void **state)
+{
+    (void)state;
+    declare(SECOND);
+    keep_passing(1, IRX_PASS_DONE);
+    assert_true(is_declined(COMMAND(PAUSE, "p")));
+    pass_time(19 * (int64_t)SECOND);
+    pass(0, IRX_PASS_DONE);
+    pass_time(SECOND);
+    assert_true(page_has("'tick':1800000020000"));
+}
+
 static void a_record_that_an_older_release_has_rewritten_is_repaired(void **state)
 {
     (void)state;
@@ -350,6 +362,7 @@ int run_poll_cases(void)
         CASE(a_healthy_poll_is_written_once_a_minute),
         CASE(changes_are_written_five_seconds_apart),
         CASE(a_rare_pass_is_written_at_once_and_so_is_a_requested_one),
+        CASE(a_pass_that_is_requested_during_a_pause_is_written_at_once),
         CASE(a_record_that_an_older_release_has_rewritten_is_repaired),
         CASE(a_removed_poll_is_unscheduled),
         CASE(a_pause_holds_passes_back_and_raises_no_alarm),

@@ -218,19 +218,30 @@ function loggedField(key, value) {
 /** @param {object} target @param {object} properties */
 function hide(target, properties) {
   for (const key of Reflect.ownKeys(properties))
-    Object.defineProperty(target, key, { value: Reflect.get(properties, key), writable: true, configurable: true });
+    Object.defineProperty(target, key, {
+      value: Reflect.get(properties, key),
+      writable: true,
+      configurable: true,
+    });
 }
 
 /** @param {any} error @param {Set<unknown>} seen @returns {Error & Record<string, any>} */
 function copyOf(error, seen) {
-  const isOpen = isError(error) && viewOf(error) === error && !seen.has(error) && seen.size < ERRORS_MAX;
+  const isOpen =
+    isError(error) && viewOf(error) === error && !seen.has(error) && seen.size < ERRORS_MAX;
   seen.add(error);
   /** @type {Error & Record<string, any>} */
-  const copy = new Error(isOpen ? masked(tried(() => String(error.message)) ?? '') : reportOf(error));
+  const copy = new Error(
+    isOpen ? masked(tried(() => String(error.message)) ?? '') : reportOf(error),
+  );
   if (!isOpen) return Object.assign(copy, { stack: copy.message });
   // Not its prototype, whose methods may need private fields. Loggers take the type from the constructor's name.
   const constructor = tried(() => error.constructor) ?? Error;
-  hide(copy, { constructor, name: masked(tried(() => nameOf(error)) || 'Error'), stack: masked(stackOf(error)) });
+  hide(copy, {
+    constructor,
+    name: masked(tried(() => nameOf(error)) || 'Error'),
+    stack: masked(stackOf(error)),
+  });
   for (const [key, value] of entriesOf(error).slice(0, ITEMS_MAX))
     if (!(key in copy) && key !== 'cause' && key !== 'toJSON')
       copy[key] = isError(value) ? copyOf(value, seen) : loggedField(key, value);

@@ -112,7 +112,9 @@ class Election extends NotingEmitter {
     this.#conversation = new Conversation(this.#handle, meta, this.#requests);
     this.#jobs = new Jobs(this.#handle, this.#requests, this.#leaderships, this, onError);
     this.#periods = within ? null : new Periods(this, name, onError);
-    this.#polls = within ? null : new Polls(this, name, this[WORK], this.#leaderships, this.#handle);
+    this.#polls = within
+      ? null
+      : new Polls(this, name, this[WORK], this.#leaderships, this.#handle);
     this.#locks = new Locks(this.#handle, shaped.drainLimitMs);
     this.#caller = new Caller(this.#handle);
     this.#handlers = new Handlers(this.#handle, {

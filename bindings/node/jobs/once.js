@@ -218,7 +218,9 @@ class Jobs {
           // The application's own ticks need not be times.
           const what =
             SCHEDULER in options ? failedAt(job, tick) : `${failedAt(job)} at tick ${tick}`;
-          loggingFor(frame?.work, () => this.#logAttempt(`${what} (attempt ${attempt}), to be repeated`, error));
+          loggingFor(frame?.work, () =>
+            this.#logAttempt(`${what} (attempt ${attempt}), to be repeated`, error),
+          );
         }
       } finally {
         if (frame) nestedRuns.delete(frame);

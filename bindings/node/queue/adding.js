@@ -62,7 +62,13 @@ class Adding {
           const jobs = jobsOf(Array.isArray(part) ? part : []);
           try {
             token = gate.token(writer ?? (token && { token, term: token.term }));
-            return gate.add(token, writer, adder(token, [part, ...rest], jobs), jobs, flowsOf?.(part));
+            return gate.add(
+              token,
+              writer,
+              adder(token, [part, ...rest], jobs),
+              jobs,
+              flowsOf?.(part),
+            );
           } catch (error) {
             throw gate.outcomes.refused(jobs, error);
           }

@@ -32,7 +32,9 @@ function registersOf(resource, others) {
  * resources and the token, as text, under which something is added whose first key that is, and the jobs of its call; or it throws.
  */
 function fence(client, given, stands) {
-  const scripts = new Map([...given].map(([name, it]) => [name, { ...it, lua: telling(name, it.lua) }]));
+  const scripts = new Map(
+    [...given].map(([name, it]) => [name, { ...it, lua: telling(name, it.lua) }]),
+  );
   bindSocketTimeout(client);
   const commands = []; // by the number of registers, and by name
   // All at once, because a transaction knows only the commands that were defined before it began.

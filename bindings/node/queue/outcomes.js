@@ -21,7 +21,10 @@ const IDS_SHOWN = 3;
 
 /** @param {Jobs} jobs */
 function described({ queue, ids }) {
-  const first = ids.slice(0, IDS_SHOWN).map((id) => shown(id)).join(', ');
+  const first = ids
+    .slice(0, IDS_SHOWN)
+    .map((id) => shown(id))
+    .join(', ');
   const more = ids.length > IDS_SHOWN ? ` and ${ids.length - IDS_SHOWN} more` : '';
   const which = ids.length === 0 ? '' : `, job ${ids.length > 1 ? 'ids' : 'id'} ${first}${more}`;
   return `queue ${shown(queue)}${which}`;
@@ -59,7 +62,8 @@ class Outcomes {
   refused(jobs, error) {
     const isFenced = hasCode(error, 'FENCED', 'NOT_LEADER');
     this.#work?.countAdds(jobs.queue, isFenced ? FENCED : FAILED, jobs.count);
-    return isFenced ? error : naming(error, jobs);
+    // CONFIG is about no job, and its message may end with a command to copy.
+    return isFenced || hasCode(error, 'CONFIG') ? error : naming(error, jobs);
   }
 }
 

@@ -11,7 +11,10 @@ const { Database, fill, passing } = require('./postgres-database.js');
 /** @import { Jobs } from './outcomes.js' */
 /** @import { Store } from './gate-types.js' */
 
-const texts = withTexts({}, { add: 'queue_add', large: 'queue_add_large', claim: 'queue_claim', jobs: 'queue_add_jobs' });
+const texts = withTexts(
+  {},
+  { add: 'queue_add', large: 'queue_add_large', claim: 'queue_claim', jobs: 'queue_add_jobs' },
+);
 const BULKS = ['add_jobs_bulk', 'add_flow'];
 const WITH_IDS = ['add_job', ...BULKS];
 const ADDING = [...WITH_IDS, 'add_job_scheduler', 'update_job_scheduler'];
@@ -84,7 +87,9 @@ class PostgresFence {
   /** The methods that take the place of the backend's. */
   methods() {
     const plain = this.#plain;
-    const fenced = Object.fromEntries(ADDING.map((it) => [it, overlay(plain, { query: this.#send.bind(this, it) })]));
+    const fenced = Object.fromEntries(
+      ADDING.map((it) => [it, overlay(plain, { query: this.#send.bind(this, it) })]),
+    );
     const large = overlay(plain, { query: this.#addLarge.bind(this) });
     /** @param {string} command @param {unknown[]} params */
     const run = async (command, params) => {

@@ -79,7 +79,13 @@ class Polls {
   /** @param {string} name @param {number} interval @param {Limits} limits @param {PollTask} task @returns {PeriodicJob} */
   supervise(name, interval, limits, task) {
     const pace = () => this.#lastPasses.get(name);
-    const poll = new Poll(this.#handle, this.#work, name, { ...limits, interval }, { ...task, pace });
+    const poll = new Poll(
+      this.#handle,
+      this.#work,
+      name,
+      { ...limits, interval },
+      { ...task, pace },
+    );
     this.#polls.set(name, poll);
     if (!this.#isOffered) offerJobs(this.#election, (job) => this.#startOf(job));
     this.#isOffered = true;
@@ -121,7 +127,10 @@ class Polls {
     if (!job.startsWith(POLL_PREFIX) || !this.has(name)) return undefined;
     return async (signal, onStart, tick) => {
       if (tick !== undefined)
-        throw new InterrexError(`poll ${shown(name)} was not started: a poll has no ticks`, 'CONFIG');
+        throw new InterrexError(
+          `poll ${shown(name)} was not started: a poll has no ticks`,
+          'CONFIG',
+        );
       await this.runNow(name, signal, onStart).catch(() => {}); // its supervisor reports that
     };
   }

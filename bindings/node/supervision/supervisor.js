@@ -96,7 +96,8 @@ class Supervisor {
     this.#policy = policy;
     this.#task = task;
     this.#clock = clock;
-    if (task.noteFailing || policy.interval) this.#slowFailures = new SlowFailures(policy, task, clock);
+    if (task.noteFailing || policy.interval)
+      this.#slowFailures = new SlowFailures(policy, task, clock);
   }
 
   /** Resolves when the handler has done its work, or will not be called again under this leadership. @param {Leadership} leadership */

@@ -58,10 +58,11 @@ bool irx__poll_is_paused(const irx__poll *poll, int64_t wall_ms)
 
 static void begin(irx__poll_term *term, const irx__tick_facts *facts)
 {
-    term->running = (irx__pass){.began_wall_ms = facts->wall_ms,
-                                .began_ms = facts->now_ms,
-                                .progressed_ms = facts->now_ms,
-                                .is_requested = facts->now_ms + EARLY_MS < term->due_ms};
+    term->running =
+        (irx__pass){.began_wall_ms = facts->wall_ms,
+                    .began_ms = facts->now_ms,
+                    .progressed_ms = facts->now_ms,
+                    .is_requested = term->was_paused || facts->now_ms + EARLY_MS < term->due_ms};
     if (facts->now_ms < term->owed_ms) {
         owe_from(term, facts->now_ms, facts);
     }

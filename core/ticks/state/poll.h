@@ -11,7 +11,7 @@ typedef struct irx__pass {
     int64_t silence_ms;  /* its longest time without progress */
     int64_t duration_ms; /* once it has ended */
     irx_job_outcome outcome;
-    bool is_requested; /* it began before it was due */
+    bool is_requested; /* it began before it was due, or during a pause */
     bool is_long;      /* enough to be shown while it runs */
     bool is_aborted;
 } irx__pass;

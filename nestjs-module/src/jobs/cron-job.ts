@@ -208,7 +208,9 @@ export class LedgerJob implements ScheduledJob {
 
   private failedUnrecorded(error: unknown): void {
     this.callErrorHook(error);
-    loggingFor(this.runs.lastUnrecorded, () => this.failed(`job ${shown(this.name)} failed`, error));
+    loggingFor(this.runs.lastUnrecorded, () =>
+      this.failed(`job ${shown(this.name)} failed`, error),
+    );
   }
 
   /** A startup hook cannot wait for the election, which starts after the last hook. */

@@ -15,11 +15,7 @@ import { asName, asNumber, booleanOf, configError, shown } from '../common/setti
 import type { JobName } from '../jobs/job-name.js';
 import { refuseSecondTimer } from '../jobs/timer-warnings.js';
 import { electionOf } from './leader-only.js';
-import {
-  refusalAt,
-  supervisionOf,
-  type WhileLeaderOptions,
-} from './supervision.js';
+import { refusalAt, supervisionOf, type WhileLeaderOptions } from './supervision.js';
 
 /** What {@link LeaderPoll} takes. */
 export interface LeaderPollOptions extends WhileLeaderOptions {
@@ -86,8 +82,14 @@ function checkedName(given: unknown, where: string): string {
 }
 
 /** Undefined if the poll has the default name. */
-export function pollNameOf({ pollName }: PollMethod, instance: object, where: string): string | undefined {
-  return typeof pollName === 'function' ? checkedName(pollName(instance as never), where) : pollName;
+export function pollNameOf(
+  { pollName }: PollMethod,
+  instance: object,
+  where: string,
+): string | undefined {
+  return typeof pollName === 'function'
+    ? checkedName(pollName(instance as never), where)
+    : pollName;
 }
 
 /** Another caller's passes would overlap those of the poll. */

@@ -30,7 +30,11 @@ export function refusalAt(where: string): Refuse {
   };
 }
 
-export function supervisionOf(options: WhileLeaderOptions, where: string, others: string[] = []): Supervision {
+export function supervisionOf(
+  options: WhileLeaderOptions,
+  where: string,
+  others: string[] = [],
+): Supervision {
   const refuse = refusalAt(where);
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
     refuse('the argument', options, "an object, such as { election: 'reports' }");

@@ -87,11 +87,17 @@ describe('@LeaderPoll', () => {
     for (let n = 0; n < 3; n++) await assert.rejects(pass(), reminders.error);
     await until('the third failure is logged', () => logged.length === 3);
     const [error, job] = logged[2]!;
-    assert.deepEqual([error instanceof Error, error.name, job], [true, 'RangeError', 'Reminders.poll']);
-    assert.match(error.message, /@LeaderPoll on Reminders.poll failed \(attempt 3\): no table/);
+    assert.deepEqual(
+      [error instanceof Error, error.name, job],
+      [true, 'RangeError', 'Reminders.poll'],
+    );
+    assert.match(error.message, /@LeaderPoll on Reminders.poll failed \(attempt 3\).*: no table/);
     assert.doesNotMatch(`${error.message} ${error.stack}`, /hunter2/);
     const [record] = await app.get(LeaderElectionService).jobs();
-    assert.deepEqual([record!.job, record!.kind, record!.outcome], ['Reminders.poll', 'poll', 'failed']);
+    assert.deepEqual(
+      [record!.job, record!.kind, record!.outcome],
+      ['Reminders.poll', 'poll', 'failed'],
+    );
     assert.ok('failures' in (await health()));
     reminders.error = undefined;
     await pass();
@@ -114,7 +120,10 @@ describe('@LeaderPoll', () => {
       }
     }
     const options = { name: uniqueName(), url: 'memory:' };
-    const app = await boot({ imports: [LeaderElectionModule.forRoot(options)], providers: [Tenant] });
+    const app = await boot({
+      imports: [LeaderElectionModule.forRoot(options)],
+      providers: [Tenant],
+    });
     const service = app.get(LeaderElectionService);
     await until('the first pass', () => passes.length === 1);
     await service.pauseJob('due-acme');
@@ -129,7 +138,10 @@ describe('@LeaderPoll', () => {
       LeaderPoll(...(given as [number]))({}, 'poll', { value: async () => {} });
     assert.throws(() => apply(), /the interval is undefined, but must be from 1/);
     assert.throws(() => apply('1s'), /the interval is "1s"/);
-    assert.throws(() => apply('due', 1000), /the interval comes first, as in .*1000, . name: "due"/);
+    assert.throws(
+      () => apply('due', 1000),
+      /the interval comes first, as in .*1000, . name: "due"/,
+    );
     assert.throws(() => apply(1000, { overlap: 'skip' }), /unknown option overlap/);
   });
 

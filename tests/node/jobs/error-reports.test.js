@@ -254,7 +254,10 @@ it('what inspect.custom returns is masked, and its failure reveals nothing', () 
 it('a logger gets a copy of the error with its type, fields and causes, and no credentials', () => {
   const url = 'postgres://app:hunter2@db/shop';
   const cause = Object.assign(new Error(`refused at ${url}`), { code: 'ECONNREFUSED', port: 5432 });
-  const fields = { password: 'hunter2', config: { url, headers: { authorization: 'Basic hunter2' } } };
+  const fields = {
+    password: 'hunter2',
+    config: { url, headers: { authorization: 'Basic hunter2' } },
+  };
   const error = Object.assign(new RangeError(`no table at ${url}`, { cause }), fields);
   error.itself = error;
   const logged = loggedError('poll "due" failed', error);

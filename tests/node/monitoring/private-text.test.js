@@ -34,7 +34,8 @@ it('shows problems and their commands by default, and details only on request', 
   const lock = await election.lock('secret-key https://app:hunter2@api/?token=hunter2');
   const plain = await served(t, statusPage(election));
   const detailed = await served(t, statusPage(election, { details: true }));
-  await until(async () => JSON.parse(await plain()).problemCount === 2, 'both fail');
+  const haveFailed = ({ problemCount, polls }) => problemCount === 1 && polls[0]?.lastFailure;
+  await until(async () => haveFailed(JSON.parse(await plain())), 'both fail');
 
   const text = await plain();
   assert.doesNotMatch(text, /secret|hunter2/);
@@ -42,9 +43,9 @@ it('shows problems and their commands by default, and details only on request', 
   assert.deepEqual([state.details, state.leader.id], [false, election.id]);
   assert.deepEqual(
     state.problems.map(({ kind, name }) => `${kind} ${name}`),
-    ['work-failing orders', 'job-failed report'],
+    ['job-failed report'],
   );
-  assert.match(state.problems[1].remedy, /^interrex jobs .*--run report/);
+  assert.match(state.problems[0].remedy, /^interrex jobs .*--run report/);
   assert.deepEqual([state.lockCount, state.locks[0].key], [1, null]);
 
   const whole = await detailed();

@@ -84,10 +84,11 @@ describe('an operator on the status page', () => {
     await Promise.all(names.map((name) => election.runOnce(name, 1, () => {})));
     const page = await newPage(t);
     await page.goto(`http://127.0.0.1:${await serve(t, statusPage(election))}/`);
-    const lists = (what) => until(async () => {
-      const listed = await page.locator('#jobs td:first-child .name').allTextContents();
-      return listed.length === 1 && what.test(listed[0]) && listed[0];
-    }, `only ${what} is listed`);
+    const lists = (what) =>
+      until(async () => {
+        const listed = await page.locator('#jobs td:first-child .name').allTextContents();
+        return listed.length === 1 && what.test(listed[0]) && listed[0];
+      }, `only ${what} is listed`);
 
     await page.fill('#filter', 'übersicht');
     await lists(/^zÜbersicht$/);
@@ -145,7 +146,10 @@ describe('an operator on the status page', () => {
     await page.evaluate('elapsed = 600_000');
     await shows(page, '#who', /^At .*: web-1 led$/);
     await shows(page, '#jobs', /\s13 min ago/);
-    assert.equal(await page.evaluate("getComputedStyle(document.querySelector('#who')).fontWeight"), '400');
+    assert.equal(
+      await page.evaluate("getComputedStyle(document.querySelector('#who')).fontWeight"),
+      '400',
+    );
     await send(states.healthy);
     await shows(page, '#who', /^web-1 leads$/);
   });
@@ -154,7 +158,9 @@ describe('an operator on the status page', () => {
     const { page, send } = await withFixtures(t);
     const { problems } = states.broken;
     const focused = () =>
-      page.evaluate("document.activeElement.previousElementSibling?.textContent ?? document.activeElement.id");
+      page.evaluate(
+        'document.activeElement.previousElementSibling?.textContent ?? document.activeElement.id',
+      );
     await send(states.broken);
     await page.locator('#problems button').nth(1).focus();
     await send({ ...states.broken, problems: problems.slice(1), problemCount: 3 });

@@ -58,7 +58,8 @@ for (const [store, open] of Object.entries(STORES))
       const { queue, name, view } = await viewOf(t, open);
       for (const opts of [{}, { delay: 60_000 }, { priority: 3 }]) {
         const jobId = `id-${Object.keys(opts)}`;
-        for (const n of [1, 2]) assert.equal((await view.add('job', { n }, { ...opts, jobId })).id, jobId);
+        for (const n of [1, 2])
+          assert.equal((await view.add('job', { n }, { ...opts, jobId })).id, jobId);
         assert.deepEqual((await queue.getJob(jobId)).data, { n: 1 });
       }
       await view.add('job', {});
@@ -68,16 +69,25 @@ for (const [store, open] of Object.entries(STORES))
     it('counts each job of a bulk and of a burst', async (t) => {
       const { queue, name, view } = await viewOf(t, open);
       const bulk = ['a', 'b', 'a', 'c'];
-      assert.deepEqual((await view.addBulk(jobsOf(bulk))).map(({ id }) => id), bulk);
+      assert.deepEqual(
+        (await view.addBulk(jobsOf(bulk))).map(({ id }) => id),
+        bulk,
+      );
       assert.deepEqual(await outcomes(name), { added: 3, duplicate: 1 });
 
       const burst = ['c', 'd', 'e', 'a', 'f', 'b'];
       const jobs = await Promise.all(burst.map((jobId) => view.add('job', {}, { jobId })));
-      assert.deepEqual(jobs.map(({ id }) => id), burst);
+      assert.deepEqual(
+        jobs.map(({ id }) => id),
+        burst,
+      );
       assert.deepEqual(await outcomes(name), { added: 6, duplicate: 4 });
 
       const large = Array.from({ length: 1500 }, (_, n) => `large-${n % 1200}`.padEnd(60, 'x'));
-      assert.deepEqual((await view.addBulk(jobsOf(large))).map(({ id }) => id), large);
+      assert.deepEqual(
+        (await view.addBulk(jobsOf(large))).map(({ id }) => id),
+        large,
+      );
       assert.deepEqual(await outcomes(name), { added: 1206, duplicate: 304 });
       assert.equal(await countOf(queue), 1206);
     });
@@ -115,8 +125,14 @@ for (const [store, open] of Object.entries({
 }))
   it(`counts the jobs of a flow for the queue of its root, on ${store}`, async (t) => {
     const { name, view } = await viewOf(t, open);
-    const job = (queueName, jobId, children) => ({ name: 'job', queueName, opts: { jobId }, children });
-    const flow = (root) => job(name, root, [job(`${name}-parts`, `${root}-part`), job(`${name}-other`, root)]);
+    const job = (queueName, jobId, children) => ({
+      name: 'job',
+      queueName,
+      opts: { jobId },
+      children,
+    });
+    const flow = (root) =>
+      job(name, root, [job(`${name}-parts`, `${root}-part`), job(`${name}-other`, root)]);
     await view.add(flow('first'));
     assert.deepEqual(await outcomes(name), { added: 3 });
     await view.addBulk([flow('first'), flow('second')]);
@@ -147,7 +163,9 @@ it('counts the queues after the first thousand together', async (t) => {
   const { leader, view } = await viewOf(t, () => new FlowProducer({ connection: onRedis() }));
   await leader.setEligible(false);
   for (let n = 0; n < 1005; n++)
-    await assert.rejects(view.add({ name: 'job', queueName: `tenant-${n}` }), { code: 'NOT_LEADER' });
+    await assert.rejects(view.add({ name: 'job', queueName: `tenant-${n}` }), {
+      code: 'NOT_LEADER',
+    });
   assert.deepEqual(await outcomes('tenant-999'), { fenced: 1 });
   assert.deepEqual(await outcomes('(other)'), { fenced: 5 });
 });

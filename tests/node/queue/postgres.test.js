@@ -218,7 +218,7 @@ it("BullMQ's own errors and other commands are as on the queue", async (t) => {
   const view = leader.fence(queue);
   const orphan = ['job', {}, { parent: { id: 'gone', queue: queue.qualifiedName } }];
   const { message } = await queue.add(...orphan).catch((error) => error);
-  await assert.rejects(view.add(...orphan), { message });
+  await assert.rejects(view.add(...orphan), { message: `${message} (queue "${queue.name}")` });
   const job = await view.add('job', {});
   await leader.stop();
   await job.log('a log is no job');

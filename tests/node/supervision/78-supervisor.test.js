@@ -113,9 +113,9 @@ async function play({ policy: overrides, alone = false, jobRuns = false, electio
     hasRunningJobs: () => jobRuns,
     giveUp: (why) => seen.giveUps.push(why),
     ...(!policy.interval && {
-noteWorking: (isWorking) => seen.working.push(isWorking),
-    noteFailing: (isFailing) => seen.failing.push([isFailing, clock.now]),
-}),
+      noteWorking: (isWorking) => seen.working.push(isWorking),
+      noteFailing: (isFailing) => seen.failing.push([isFailing, clock.now]),
+    }),
     report({ kind, error, failure }) {
       seen.reports.push(kind);
       if (kind === 'error' ? error !== thrown : error.code !== 'TIMEOUT') faults.push(error);

@@ -62,8 +62,14 @@ function cases(place) {
       [kind, name, schedule, runner, lastSuccess, unscheduled, [...names]],
       ['poll', 'due', 'every 200 ms', 'web-1', startedAt, false, ['due']],
     );
-    assert.match((await command(options, 'jobs')).text, /^due\t\S+\tdone\t\S+\tpoll every 0.2s\tweb-1$/m);
-    assert.deepEqual(await command(options, 'check', '--expect', 'due'), { status: 0, text: 'no problems\n' });
+    assert.match(
+      (await command(options, 'jobs')).text,
+      /^due\t\S+\tdone\t\S+\tpoll every 0.2s\tweb-1$/m,
+    );
+    assert.deepEqual(await command(options, 'check', '--expect', 'due'), {
+      status: 0,
+      text: 'no problems\n',
+    });
     const registry = new Registry();
     prometheus(registry);
     const labels = `{name="${options.name}",job_name="due"}`;
@@ -81,7 +87,10 @@ function cases(place) {
       options,
     );
     await first.line('pass');
-    await until(async () => (await command(options, 'jobs', '--pause', 'due')).status === 0, 'the pause');
+    await until(
+      async () => (await command(options, 'jobs', '--pause', 'due')).status === 0,
+      'the pause',
+    );
     first.kill('SIGKILL');
     let passes = 0;
     const successor = async () => {
@@ -99,7 +108,10 @@ function cases(place) {
     assert.equal((await command(options, 'jobs', '--run', 'due')).status, 0);
     await sleep(500);
     assert.equal(passes, 1);
-    await assert.rejects(leader.runNow('due', { tick: 5 }), { code: 'CONFIG', message: /no ticks/ });
+    await assert.rejects(leader.runNow('due', { tick: 5 }), {
+      code: 'CONFIG',
+      message: /no ticks/,
+    });
     await leader.resumeJob('poll:due');
     await until(() => passes > 3, 'the passes');
   });
@@ -131,9 +143,15 @@ function cases(place) {
     assert.deepEqual([kind, name], ['work-failing', 'due']);
     assert.match(message, /neither ended nor made progress. It now runs on web-1\./);
     assert.match(remedy, / --abort due --if-needed$/);
-    assert.deepEqual(await command(options, 'jobs', '--abort', 'due', '--if-needed'), { status: 0, text: '' });
+    assert.deepEqual(await command(options, 'jobs', '--abort', 'due', '--if-needed'), {
+      status: 0,
+      text: '',
+    });
     await isHealthy(standby);
-    assert.equal((await recordOf(standby, 'due')).lastFailure.message, 'the pass was aborted on request');
+    assert.equal(
+      (await recordOf(standby, 'due')).lastFailure.message,
+      'the pass was aborted on request',
+    );
     assert.ok(leader.isLeader());
   });
 
@@ -145,6 +163,9 @@ function cases(place) {
     const { message, remedy } = await problemOf(election);
     assert.match(message, /failed: RangeError: no table at postgres:\/\/\*\*\*@db\/shop\./);
     assert.match(remedy, / --run due$/);
+    const withoutDetails = election[Symbol.for('interrex.state')]('', false);
+    assert.match(withoutDetails, /has had no success since a pass failed\./);
+    assert.doesNotMatch(withoutDetails, /no table|RangeError/);
     await command(options, 'jobs', '--run', 'due');
     await isHealthy(election);
   });
@@ -167,7 +188,10 @@ function cases(place) {
     await until(() => healthy.isLeader(), 'it moves');
     for (let seconds = 0; seconds < 70; seconds += 2) {
       const problems = await broken.problems();
-      assert.deepEqual(problems.filter(({ kind }) => kind !== 'job-conflict'), []);
+      assert.deepEqual(
+        problems.filter(({ kind }) => kind !== 'job-conflict'),
+        [],
+      );
       await sleep(2000);
     }
     assert.equal((await recordOf(broken, 'due')).outcome, 'running');
@@ -178,19 +202,35 @@ function cases(place) {
     const ledger = await leading(t, { ...options, name: `${options.name}.cron` });
     const paused = Date.now() - 25 * HOUR;
     const record = { outcome: 'none', by: 0, paused };
-    await ledger.publish({ 'poll:due': record, 'poll:meant': { ...record, until: Date.now() + HOUR } });
+    await ledger.publish({
+      'poll:due': record,
+      'poll:meant': { ...record, until: Date.now() + HOUR },
+    });
     await ledger.stop();
     const election = await leading(t, options);
     for (const name of ['due', 'meant']) election.poll(name, 100, assert.fail);
-    const { status, text } = await command(options, 'check', '--expect', 'due', '--expect', 'meant');
+    const { status, text } = await command(
+      options,
+      'check',
+      '--expect',
+      'due',
+      '--expect',
+      'meant',
+    );
     assert.equal(status, 1);
-    assert.match(text, /^work-missing: due, since .*\n.* has been paused for over a day, .*\n.* --resume due$/m);
+    assert.match(
+      text,
+      /^work-missing: due, since .*\n.* has been paused for over a day, .*\n.* --resume due$/m,
+    );
     assert.doesNotMatch(text, /"meant"/);
     const registry = new Registry();
     prometheus(registry);
     const metric = `interrex_job_open_pause_seconds{name="${options.name}",job_name="(\\w+)"} 900\\d\\d`;
     const found = (await registry.metrics()).matchAll(new RegExp(metric, 'g'));
-    assert.deepEqual([...found].map((it) => it[1]), ['due']);
+    assert.deepEqual(
+      [...found].map((it) => it[1]),
+      ['due'],
+    );
   });
 }
 

@@ -1,4 +1,4 @@
-"""What an operator sees of a poll and does to it. tests/sim/ticks_polls.c has each rule's timing."""
+"""What an operator sees of a poll and does to it. tests/sim/ticks_polls.c has the timing."""
 
 import asyncio
 import threading

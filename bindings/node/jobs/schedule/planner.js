@@ -204,7 +204,8 @@ class TickPlanner {
       if (hasCode(error, 'CANCELLED') && error !== Reflect.get(options, 'signal')?.reason)
         thrown = { error, isInterruption: false };
       if (!thrown || thrown.error !== error) throw error;
-      if (!thrown.isInterruption) loggingFor(started, () => this.#job.failed(failedAt(this.#job.name, tick), error));
+      if (!thrown.isInterruption)
+        loggingFor(started, () => this.#job.failed(failedAt(this.#job.name, tick), error));
       return thrown;
     }
   }

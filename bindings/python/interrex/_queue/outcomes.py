@@ -9,7 +9,7 @@ from typing import Any, Self
 
 from interrex import _interrex
 from interrex._common.option_values import NOT_FOR_C
-from interrex._errors import FencedError, NotLeaderError
+from interrex._errors import ConfigError, FencedError, NotLeaderError
 from interrex._member.life import Life
 
 _ADDED, _DUPLICATE, _FENCED, _FAILED = range(4)  # as irx_add_outcome
@@ -78,7 +78,10 @@ class Jobs:
             self._count(_FENCED, len(ids))
         else:
             self._count(_FAILED, len(ids))
-            self._name_in(error, [it for it in ids if it is not None])
+            # That is about no job, and its message may end with a command to copy.
+            if not isinstance(error, ConfigError):
+                self._name_in(error, [it for it in ids if it is not None])
+        del self._life, self.entries  # a task that the call has begun keeps this in its context
 
     def _count(self, outcome: int, count: int) -> None:
         if count > 0:

@@ -53,8 +53,12 @@ irx_election *cli_open(cli_arguments *arguments, bool hidden, int *exit_status)
     if (hidden) {
         irx_options_set(arguments->options, "profile", "swift");
     }
-    if (cli_is_unhurried(arguments) && arguments->options->settings.timeout_ms == 0) {
-        irx_options_set(arguments->options, "timeout_ms", "6000");
+    /* These hold the ledger by a lease, and swift's would end before a distant store answers. */
+    const bool writes = arguments->given[CLI_PAUSE] || arguments->given[CLI_RESUME] ||
+                        arguments->given[CLI_ABORT] || arguments->given[CLI_RESET];
+    const bool is_unhurried = cli_is_unhurried(arguments);
+    if ((is_unhurried || writes) && arguments->options->settings.timeout_ms == 0) {
+        irx_options_set(arguments->options, "timeout_ms", is_unhurried ? "6000" : "3000");
     }
     irx_options_set(arguments->options, "create_table", "false");
     irx_options_set(arguments->options, "start_timeout_ms", "10000");

@@ -47,3 +47,12 @@ def test_the_leader_is_named(redis, verb):
 def test_an_unused_election_is_purged(redis):
     assert Place(redis.url, "unused").ask("run", "--", "true").returncode == 0
     assert from_afar(redis, "purge", "unused") == "unused\tforgotten\n"
+
+
+def test_a_poll_is_paused_and_resumed(redis):
+    with Election("steered", url=redis.url) as leader:
+        leader.poll("due", 0.1, lambda _: None)
+        eventually(leader.jobs)
+        for verb, is_paused in (("--pause", True), ("--resume", False)):
+            from_afar(redis, "jobs", "--name", "steered", verb, "due")
+            eventually(lambda wanted=is_paused: leader.jobs()[0].paused == wanted)

@@ -328,7 +328,47 @@ static void an_older_failure_is_not_inherited(void **state)
     declare(SECOND);
     note(IRX_PASS_BEGAN);
     pass_time(50 * (int64_t)SECOND);
-    assert_true(!is_failing() && !page_has("'owed'"));
+    assert_true(!is_failing() && !page_has("'owed':1799999950000"));
+}
+
+static void a_failure_is_inherited_across_a_jump_of_the_term(void **state)
+{
+    (void)state;
+    f.facts.leader_term = TERM;
+    declare(SECOND);
+    keep_passing(70, IRX_PASS_FAILED);
+    f.facts.leader_term = f.facts.token.term = TERM + 40000;
+    advance();
+    keep_passing(6, IRX_PASS_FAILED);
+    assert_true(is_failing() && page_has("'by':40005,'at'"));
+}
+
+static void hang_under(uint64_t term, int64_t ms)
+{
+    f.facts.leader_term = f.facts.token.term = term;
+    advance();
+    note(IRX_PASS_BEGAN);
+    pass_time(ms);
+}
+
+static void hangs_of_short_leaderships_add_up(void **state)
+{
+    (void)state;
+    declare(SECOND);
+    hang_under(TERM, 40 * (int64_t)SECOND);
+    assert_false(is_failing());
+    hang_under(TERM + 1, 26 * (int64_t)SECOND);
+    assert_true(is_failing());
+}
+
+static void a_downtime_after_an_unfinished_pass_is_no_debt(void **state)
+{
+    (void)state;
+    set_page("{'poll:p':{'outcome':'done','tick':1799990000000,'by':0,"
+             "'poll':{'by':4,'at':1799999000000,'every':1000,'owed':1799999000000}}}");
+    declare(SECOND);
+    hang_under(TERM, 50 * (int64_t)SECOND);
+    assert_false(is_failing());
 }
 
 static void a_draining_leader_records_a_failure_at_once(void **state)
@@ -379,6 +419,9 @@ int run_poll_cases(void)
         CASE(a_silent_pass_may_last_twice_as_long_as_usual_also_on_the_next_leader),
         CASE(a_new_leader_inherits_its_predecessors_failure),
         CASE(an_older_failure_is_not_inherited),
+        CASE(a_failure_is_inherited_across_a_jump_of_the_term),
+        CASE(hangs_of_short_leaderships_add_up),
+        CASE(a_downtime_after_an_unfinished_pass_is_no_debt),
         CASE(a_draining_leader_records_a_failure_at_once),
         CASE(without_a_ledger_the_note_is_the_alarm),
     };

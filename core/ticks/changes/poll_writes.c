@@ -24,7 +24,10 @@ void irx__poll_describe(const irx__poll *poll, const irx__tick_facts *facts,
     }
     record->poll.interval_ms = poll->interval_ms;
     record->poll.began_ms = term->running.is_long ? term->running.began_wall_ms : 0;
-    record->poll.owed_ms = term->has_failed || term->is_failing ? term->owed_wall_ms : 0;
+    /* Leaders may each die, or be replaced, before their first pass has lasted the limit. */
+    const bool is_unproven = !term->is_cleared && IRX__RULE(TICK_POLL_UNPROVEN);
+    record->poll.owed_ms =
+        term->has_failed || term->is_failing || is_unproven ? term->owed_wall_ms : 0;
     record->poll.silence_ms = irx__poll_silence_ms(poll);
     record->poll.is_failing = term->is_failing;
     record->poll.is_blocked = term->is_blocked;

@@ -8,6 +8,7 @@ enum {
     SERIES_PASSES = 20,
     LONG_PASS_MS = 5000,
     BLOCKED_MS = 30000,   /* more than the usual delay after a failure */
+    VACANT_MS = 60000,    /* more than a failover takes */
     EARLY_MS = 100,       /* more than a timer errs by */
     NOTED_AFTER_MS = 6000 /* by then the record, which says more, has been written */
 };
@@ -138,7 +139,7 @@ bool irx__poll_note(irx__poll *poll, irx_pass_event event, const irx__failure *f
     if (term->running.began_wall_ms == 0) {
         return false;
     }
-    const bool was_troubled = term->has_failed || term->is_failing;
+    const bool was_troubled = term->has_failed || term->is_failing || !term->is_cleared;
     if (event == IRX_PASS_PROGRESSED) {
         progress(poll, facts);
         return was_troubled && !term->has_failed;
@@ -182,13 +183,19 @@ static void inherit(irx__poll *poll, const irx__tick_facts *facts)
         return;
     }
     poll->silences_ms[1] = later(poll->silences_ms[1], record->silence_ms);
-    const bool is_predecessors =
-        record->by + 1 == term->token.term || IRX__LEFT_OUT(TICK_POLL_PREDECESSOR);
-    if (record->owed_ms == 0 || term->is_cleared || !is_predecessors ||
+    const bool is_predecessors = record->by + 1 == term->token.term ||
+                                 (record->by == poll->seen_terms[1] && IRX__RULE(TICK_POLL_JUMP)) ||
+                                 IRX__LEFT_OUT(TICK_POLL_PREDECESSOR);
+    const bool has_failed = record->is_failing || record->failed_on.count > 0 ||
+                            poll->job->record.outcome == IRX_JOB_FAILED;
+    /* Without a failure, an old debt only shows that the application was down. */
+    const bool is_stale = !has_failed && IRX__RULE(TICK_POLL_DOWNTIME) &&
+                          facts->wall_ms - record->written_ms > poll->limit_ms + VACANT_MS;
+    if (record->owed_ms == 0 || term->is_cleared || !is_predecessors || is_stale ||
         IRX__LEFT_OUT(TICK_POLL_INHERITS)) {
         return;
     }
-    term->has_failed = true;
+    term->has_failed = term->has_failed || has_failed;
     if (record->owed_ms < term->owed_wall_ms) {
         term->owed_ms = facts->now_ms - (facts->wall_ms - record->owed_ms);
         term->owed_wall_ms = record->owed_ms;
@@ -232,6 +239,10 @@ int64_t irx__poll_judge(irx__ticks *ticks, irx__poll *poll)
 {
     const irx__tick_facts *facts = &ticks->facts;
     const bool is_run = poll->interval_ms > 0 && irx__poll_enter_term(poll, facts);
+    if (facts->leader_term > 0 && facts->leader_term != poll->seen_terms[0]) {
+        poll->seen_terms[1] = poll->seen_terms[0];
+        poll->seen_terms[0] = facts->leader_term;
+    }
     irx__poll_read_record(ticks, poll);
     const int64_t at_ms = is_run ? judge_term(poll, facts) : INT64_MAX;
     const bool is_noted = is_run && poll->term.is_failing &&

@@ -43,6 +43,7 @@ typedef struct irx__poll {
     int64_t interval_ms; /* 0: it is withdrawn, which a leader has yet to record */
     int64_t limit_ms;    /* for which a success may be owed */
     irx__poll_term term;
+    uint64_t seen_terms[2]; /* the latest, and the one before: terms jump when a store restarts */
     /* The longest silence of the present series of successful passes, and of the series before. */
     int64_t silences_ms[2];
     int series_length;

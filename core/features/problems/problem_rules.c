@@ -76,12 +76,12 @@ static void add_failing_queue(irx__problems *list, const irx__command_place *pla
                       is_group ? IRX__REMEDY(place, "status")
                                : IRX__GUARDED_REMEDY(place, "resign"),
                       "Adds to the queue \"%s\" keep failing or hang on %s, whose log has the "
-                      "cause. If the queue's server is healthy and the log names no other remedy, "
-                      "restart that process. The command %s.",
+                      "cause. Check the queue's server first. If it is healthy and the log names "
+                      "no other remedy, restart that process%s.",
                       irx__row_note_queue(note), label,
-                      is_group ? "lists the owners"
-                               : "lets another instance try, which interrupts the leader's other "
-                                 "work");
+                      is_group ? ". The command lists the owners"
+                               : ", or let another instance try with the command, which "
+                                 "interrupts the leader's other work");
 }
 
 void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const char *label,

@@ -133,6 +133,21 @@ describe('@LeaderPoll', () => {
     assert.deepEqual(records, [['due-acme', true]]);
   });
 
+  it('is logged with its own name', async () => {
+    class Tenant {
+      @LeaderPoll(HOUR, { name: 'due-acme' })
+      async due() {
+        throw new Error('no table');
+      }
+    }
+    const errors: Error[] = [];
+    const logger = new RecordingLogger();
+    logger.error = (error: unknown) => errors.push(error as Error);
+    await boot({ imports: [leading()], providers: [Tenant] }, logger);
+    await until('the failure is logged', () => errors.length > 0);
+    assert.match(errors[0]!.message, /@LeaderPoll on Tenant.due \("due-acme"\) failed/);
+  });
+
   it('refuses bad arguments where it is written', () => {
     const apply = (...given: unknown[]) =>
       LeaderPoll(...(given as [number]))({}, 'poll', { value: async () => {} });

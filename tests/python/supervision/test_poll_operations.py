@@ -66,8 +66,9 @@ def test_a_job_keeps_its_name_beside_a_poll(name):
     assert ran == ["poll", "job", "poll"]
 
 
-def test_an_abort_ends_a_threads_pass_and_refuses_its_writes():
-    begun, refusals = threading.Event(), []
+def test_an_abort_ends_a_threads_pass_and_refuses_its_writes(caplog, monkeypatch):
+    begun, refusals, logged_for = threading.Event(), [], []
+    monkeypatch.setattr(caplog.handler, "emit", lambda _: logged_for.append(current()))
 
     def hang(leadership):
         if not begun.is_set():
@@ -85,6 +86,7 @@ def test_an_abort_ends_a_threads_pass_and_refuses_its_writes():
         eventually(lambda: record_of(election).outcome == "done")
         assert record_of(election).last_failure.message == "the pass was aborted on request"
     assert "aborted on request" in refusals[0]
+    assert [it and it.job for it in logged_for] == ["due"]
 
 
 async def test_a_task_is_paused_run_and_aborted(name):

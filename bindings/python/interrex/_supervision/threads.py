@@ -6,6 +6,7 @@ exists only while the supervisor has a deadline.
 
 from __future__ import annotations
 
+import contextvars
 import threading
 from collections.abc import Callable
 from typing import Generic, Protocol, TypeVar
@@ -99,8 +100,9 @@ class ThreadHost(ElectionHost[Threads], Generic[R]):
     def later(self, seconds: float, call: Callable[[], None]) -> Callable[[], None]:
         # If the next timer gets no thread, the guard repeats the call in this one.
         guard = Guard(f"{self.scope.what}: supervising it")
+        run = contextvars.copy_context().run  # so that `current` names the work in the log
         # Under gevent on Windows, a timer below a millisecond gives a warning.
-        timer = threading.Timer(max(seconds, 0.001), guard.run, (call,))
+        timer = threading.Timer(max(seconds, 0.001), run, (guard.run, call))
         timer.name, timer.daemon = f"interrex-supervisor-{self._wait.life.name}", True
         try:
             timer.start()

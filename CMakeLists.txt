@@ -49,7 +49,7 @@ file(GLOB_RECURSE core_sources CONFIGURE_DEPENDS core/*.c)
 list(FILTER core_sources EXCLUDE REGEX "/core/(cli|os/command)/")
 include(cmake/third_party.cmake)
 if(INTERREX_MUTANTS) # only the engine's tests and the simulators link, and they need no backend
-  list(FILTER core_sources INCLUDE REGEX "/core/(base|engine|ledger|locks|ticks|liveness|calls|partitions|medium/majority)/|/(seat|random|os/path|os/.*environment)\\.c$")
+  list(FILTER core_sources INCLUDE REGEX "/core/(base|engine|ledger|locks|placement|ticks|liveness|calls|partitions|medium/majority)/|/(seat|random|os/path|os/.*environment)\\.c$")
   list(FILTER third_party_sources INCLUDE REGEX "/yyjson/")
 endif()
 foreach(whose own third)

@@ -54,7 +54,7 @@ endif()
 # The simulator: a library for its tests, and the command interrex-sim.
 set(simulator)
 file(GLOB sim_sources CONFIGURE_DEPENDS tests/sim/*.c)
-list(FILTER sim_sources EXCLUDE REGEX "/(test_[^/]*|ticks_[^/]*|main)\\.c$")
+list(FILTER sim_sources EXCLUDE REGEX "/(test_[^/]*|ticks_[^/]*|placement_[^/]*|main)\\.c$")
 if(sim_sources)
   set(simulator interrex_simulator)
   add_library(${simulator} STATIC ${sim_sources})

@@ -162,7 +162,7 @@ FORGET_PAST             -
 configure build/mutants -DINTERREX_MUTANTS=ON "$(quickly -O0)"
 compile build/mutants engine_tests
 configure build/mutants-sim -DINTERREX_MUTANTS=ON "$(quickly -O2 -DIRX__ASSERTIONS_OFF)"
-compile build/mutants-sim interrex-sim test_sim_{ticks,partitions,calls,drains}
+compile build/mutants-sim interrex-sim test_sim_{ticks,partitions,calls,drains,placement}
 
 # simulate RULE SEEDS PROTOCOL TAKEOVER FAULTS DRIFT MEMBERS: "seed N, …" of the failure, or nothing
 simulate() {
@@ -181,7 +181,7 @@ for source in tests/engine/test_*.c; do
     topic=${source##*/test_}
     tests+=("build/mutants/tests/test_engine_${topic%.c}")
 done
-for test in "${tests[@]}" build/mutants-sim/tests/test_sim_{ticks,partitions,calls,drains}; do
+for test in "${tests[@]}" build/mutants-sim/tests/test_sim_{ticks,partitions,calls,drains,placement}; do
     passes "$test" >/dev/null 2>&1 || { echo "$test fails with every rule in force" >&2; exit 1; }
 done
 unset INTERREX_MUTANT
@@ -195,10 +195,11 @@ survivors=0 killed=0 by_simulator=0
 while IFS=$'\t' read -r rule text; do
     [[ $rule =~ $only ]] || continue
     killers=
-    if [[ $rule =~ ^(TICK|LOCK|SHARE|ALIVE|CALL|ADMIT)_ ]]; then # these have simulators of their own
+    if [[ $rule =~ ^(TICK|LOCK|SHARE|ALIVE|CALL|ADMIT|PLACEMENT)_ ]]; then # these have simulators of their own
         [[ $rule == TICK_* || $rule == LOCK_* ]] && own=ticks || own=partitions
         [[ $rule != CALL_* ]] || own=calls
         [[ $rule != ADMIT_* ]] || own=drains
+        [[ $rule != PLACEMENT_* ]] || own=placement
         if out=$(CMOCKA_TEST_ABORT=1 INTERREX_MUTANT=$rule passes "build/mutants-sim/tests/test_sim_$own" 2>&1); then
             survivors=$((survivors + 1))
             printf 'SURVIVED  %-23s %s\n' "$rule" "$text"

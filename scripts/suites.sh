@@ -49,7 +49,7 @@ declare -A other_tests_of=(
     [monitoring]='runtime/(problem|samples|state)|cli/test_(check|http|remedies)'
     [partitions]='(runtime|sim)/partitions|engine/(assignment|group)|fuzz/card'
     [queue]='docs/test_producer_guide'
-    [supervision]='cli/test_unrelated'
+    [supervision]='sim/placement|cli/test_unrelated'
 )
 
 selection_feature() {

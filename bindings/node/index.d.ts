@@ -328,8 +328,8 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    * Calls `fn` as soon as this member leads, and again `interval` milliseconds after each pass has ended. Every member makes
    * the same call. Passes never overlap, a shutdown waits for one up to `drainLimit`, and its fenced adds belong to its term.
    *
-   * A failure is an `error` event. After `resignAfter` failures in a row the member hands over, ever more rarely
-   * while no pass succeeds on it. `progressTimeout` is five minutes by default. A minute without a success or progress is
+   * A failure is an `error` event. After `resignAfter` failures in a row the member hands over, at most once a minute
+   * for all of its work. `progressTimeout` is five minutes by default. A minute without a success or progress is
    * the problem `work-failing`. `jobs()`, `pauseJob()`, `resumeJob()`, `runNow()` and `abortJob()` also take polls.
    *
    * @example election.poll('reminders', 1000, async () => { for (const it of await due()) await remind(it); });

@@ -101,19 +101,14 @@ export interface FailedRuns {
 interface Work {
   supervisor(
     policy: Partial<Policy>,
-    task: Pick<
-      Task,
-      'name' | 'call' | 'report' | 'recovered' | 'returnedEarly' | 'isAlone' | 'noteWorking'
-    >,
+    task: Pick<Task, 'name' | 'call' | 'report' | 'recovered' | 'returnedEarly' | 'noteWorking'>,
   ): { supervise(leadership: api.Leadership): Promise<void> };
   callOf(method: (leadership: api.Leadership) => unknown): Task['call'];
-  /** Makes a standby report a leader that lacks the work of this name. */
+  /** Lets a standby take over from a leader that lacks the work of this name. */
   declare(name: string): void;
   /** Lets all members report that the work of this name keeps failing, or no longer does. */
   noteWorking(name: string, isWorking: boolean): void;
   failedRuns(name: string): FailedRuns;
-  /** Whether no other member could lead. */
-  isAlone(): boolean;
   /** Counts a failure in the metrics. */
   failed(): void;
   /** Calls the application's hook, if it has one. It never throws. */

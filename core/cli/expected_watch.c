@@ -131,7 +131,7 @@ static bool leader_lists(irx_election *election, const char *name)
     irx__election_lock(election);
     const irx__work_list list = irx__declared_work_of_leader(election);
     irx__election_unlock(election);
-    return list.count <= IRX__WORK_LISTED_MAX &&
+    return list.count <= IRX__WORK_LISTED_MAX && !list.is_summary &&
            !irx__work_list_lacks(&list, irx__work_digest(name));
 }
 

@@ -61,7 +61,7 @@ int cli_feed_request(cli_arguments *arguments, irx_id owner, const irx_call *cal
                      yyjson_doc **answer)
 {
     irx_id random;
-    char id[ID_SIZE], to[ID_SIZE], meta[IRX_META_MAX];
+    char id[ID_SIZE], to[ID_SIZE], meta[IRX_OWN_META_MAX];
     irx__random(&random, sizeof random);
     irx_id_print(random, id);
     irx_id_print(owner, to);

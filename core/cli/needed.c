@@ -4,8 +4,8 @@
 #include "features/jobs/jobs.h"
 #include "features/problems/problem_rules.h"
 #include "features/problems/problems.h"
+#include "placement/missing_work.h"
 #include "runtime/view.h"
-#include "ticks/missing_work.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -53,12 +53,6 @@ irx__preference irx__preference_given(irx__preference preference)
     return preference;
 }
 
-bool irx__preference_fits(irx__preference preference, size_t length)
-{
-    return length <=
-           IRX_META_MAX - (irx__preference_is_default(preference) ? 0U : IRX__PREFERENCE_BYTES);
-}
-
 uint32_t irx__preference_word(const char *meta, size_t stored)
 {
     uint32_t bits = 0;

@@ -23,8 +23,6 @@ irx__preference irx__preference_idle(irx__preference given);
 bool irx__preference_is_idle(irx__preference preference);
 /* What was given, as far as an idle preference keeps it. */
 irx__preference irx__preference_given(irx__preference preference);
-/* Does a meta of this length leave room for the preference? */
-bool irx__preference_fits(irx__preference preference, size_t length);
 /* Appends it to a meta of `length` bytes, for which it must fit, and returns the new length. */
 size_t irx__preference_append(irx__preference preference, char *meta, size_t length);
 /* Appends words of the same form and size, and then the preference, even the default. All must fit. */

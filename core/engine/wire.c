@@ -13,6 +13,7 @@
  *     FRAME           process (a flag and, if set, an id), then the frame to the end
  *     PREDECESSOR     term, presence (a flag and, if set, an id), then a label to the end
  *     EXIT            the presence of the process that has exited
+ *     ROW             nothing
  *
  * A message that is longer or shorter than that is malformed. A later version may put anything
  * after the version byte; such a message is counted and dropped. This file decides what a message
@@ -139,6 +140,7 @@ size_t irx_message_encode(const irx_message *message, void *bytes, size_t room)
         w.full = w.full || message->length > IRX_LABEL_MAX;
         break;
     case IRX_MESSAGE_EXIT: put_id(&w, message->holder); break;
+    case IRX_MESSAGE_ROW: break;
     }
     return w.full ? 0 : room - w.left;
 }
@@ -253,7 +255,7 @@ static irx_decoded take_prefix(reader *r, irx_message_kind *kind)
     if (version == 0 || named == 0) {
         return IRX_DECODED_MALFORMED;
     }
-    if (named > IRX_MESSAGE_EXIT) {
+    if (named > IRX_MESSAGE_ROW) {
         return IRX_DECODED_NEWER;
     }
     *kind = (irx_message_kind)named;
@@ -312,6 +314,7 @@ irx_decoded irx_message_decode(const void *bytes, size_t length, irx_message *me
         break;
     case IRX_MESSAGE_PREDECESSOR: take_predecessor(&r, message); break;
     case IRX_MESSAGE_EXIT: message->holder = take_id(&r); break;
+    case IRX_MESSAGE_ROW: break;
     case IRX_MESSAGE_YIELD:
         take_token(&r, message);
         message->successor = take_name(&r);

@@ -4,12 +4,14 @@
 
 #include "runtime/view.h"
 
-/* In the order of a turn. Locks come before jobs, which wait for them, and the relay before the work, which writes its notes. */
+/* In the order of a turn. Locks come before jobs, which wait for them, and placement follows the jobs, whose
+ * findings it needs. The work comes after it and the relay, because it writes their parts of the row. */
 enum {
     IRX__FEATURE_CALLS,
     IRX__FEATURE_LOCKS,
     IRX__FEATURE_LOCK_KEY,
     IRX__FEATURE_JOBS,
+    IRX__FEATURE_PLACEMENT,
     IRX__FEATURE_RELAY,
     IRX__FEATURE_WORK,
     IRX__FEATURE_GROUP,

@@ -1,4 +1,4 @@
-/* The work that a leader lists in its row of the member table, which every backend has. */
+/* The work that a member lists in its row of the member table, which every backend has. */
 #ifndef IRX_WORK_LIST_H
 #define IRX_WORK_LIST_H
 
@@ -20,13 +20,38 @@ static inline bool irx__work_is_note(uint32_t word)
     return (word & 0xff) == IRX__WORK_NOTE_MARK;
 }
 
+/* The status of a list, which version 0.10 does not write. */
+enum {
+    IRX__WORK_IS_CURRENT = 0x80, /* the list also holds while its member stands by */
+    IRX__WORK_KEEPS_QUEUE = 1,   /* a queue was fenced outside the leader's own code */
+    IRX__WORK_REQUESTS = 2       /* its member asks for the leadership */
+};
+
 typedef struct irx__work_list {
     size_t count; /* above IRX__WORK_LISTED_MAX: it may have any work */
+    /* The names did not fit. The first two words stand for their number and the sum of their digests. */
+    bool is_summary;
     uint32_t digests[IRX__WORK_LISTED_MAX];
 } irx__work_list;
 
+/* A member's own work. */
+typedef struct irx__work_set {
+    const uint32_t *digests;
+    size_t count;
+    bool has_queue;
+    bool keeps_queue;
+} irx__work_set;
+
+typedef struct irx__work_difference {
+    bool other_lacks;
+    bool other_has_more;
+    bool is_certain; /* false if a summary differs in an unknown way; the two above are then true */
+    uint32_t lacking; /* the first that the other lacks */
+} irx__work_difference;
+
 /* `name` is empty for unnamed work. */
 uint32_t irx__work_digest(const char *name);
+uint32_t irx__work_digest_of(const char *name, size_t length);
 /* How many words a list can have behind a meta of this length. */
 size_t irx__work_list_room(size_t length);
 /* As irx__preference_append, with the list (may be null) in between. */
@@ -37,5 +62,14 @@ size_t irx__work_list_strip(const char *meta, size_t stored);
 irx__work_list irx__work_list_of(const irx_member *row, const char *metas);
 /* Unnamed work is lacking only where there is no work at all. */
 bool irx__work_list_lacks(const irx__work_list *list, uint32_t digest);
+
+/* Begins a list that is to have `room` words, of which notes need `spared`. */
+irx__work_list irx__work_list_begin(const irx__work_set *work, size_t room, size_t spared);
+/* Ends it, with at most IRX__WORK_END_WORDS. A request is for the leader of `requested_term`; 0: none. */
+enum { IRX__WORK_END_WORDS = 2 };
+void irx__work_list_end(irx__work_list *list, const irx__work_set *work, uint64_t requested_term);
+bool irx__work_list_has_status(const irx__work_list *list, unsigned status);
+bool irx__work_list_requests(const irx__work_list *list, uint64_t term);
+irx__work_difference irx__work_compare(const irx__work_set *own, const irx__work_list *other);
 
 #endif

@@ -85,8 +85,11 @@ void irx__features_notify(irx_election *e, irx__notice notice, const void *data)
 {
     for (size_t i = 0; e->features.table[i] && !e->features.is_closed; i++) {
         const irx__feature *feature = e->features.table[i];
-        void *state = feature->opens_on & notice ? irx__feature_open(e, i)
-                                                 : atomic_load(&e->features.states[i]);
+        void *state = atomic_load(&e->features.states[i]);
+        if (!state && (feature->opens_on & notice) &&
+            (!feature->is_needed || feature->is_needed(e))) {
+            state = irx__feature_open(e, i);
+        }
         if (state && feature->notice) {
             feature->notice(state, notice, data);
         }

@@ -9,7 +9,7 @@
 #include <ev.h>
 #include <stdatomic.h>
 
-enum { IRX__FEATURES_MAX = 9 };
+enum { IRX__FEATURES_MAX = 10 };
 
 /* What has happened to an election. A notice can come from within a step of the engine. */
 typedef enum irx__notice {
@@ -43,6 +43,7 @@ typedef struct irx__feature {
     size_t size;                                       /* of its state, which begins as zeros */
     unsigned opens_on;                                 /* notices that open it */
     unsigned wakes_on;                                 /* notices after which it needs a turn */
+    bool (*is_needed)(const irx_election *election);   /* whether such a notice opens it */
     bool (*init)(void *state, irx_election *election); /* false without memory */
     void (*prepare)(void *state); /* in each turn, before the application's commands */
     void (*advance)(void *state); /* after them; it may step the engine */

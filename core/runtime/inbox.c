@@ -111,6 +111,8 @@ static void deliver(irx_election *e, const void *bytes, size_t length)
         irx__features_notify(e, IRX__ON_FRAME, &message);
     } else if (message.kind == IRX_MESSAGE_PREDECESSOR) {
         irx__succession_message(e, &message);
+    } else if (message.kind == IRX_MESSAGE_ROW) {
+        irx__drive_feed(e, &(irx_input){.kind = IRX_IN_HINT});
     } else if (names_newcomer(e, &message)) {
         doubt(e, message.from, bytes, length, false);
     } else if (message.kind != IRX_MESSAGE_DATA) {

@@ -213,12 +213,9 @@ int irx_election_resign(irx_election *e)
     return failed ? failed : give_up(e, (irx__giving_up){0});
 }
 
-int irx__pass_on(irx_election *e)
+int irx__hand_over(irx_election *e, irx_id successor, bool is_transfer)
 {
-    pthread_mutex_lock(&e->lock);
-    const irx_id successor = irx__roster_next_in_line(e);
-    pthread_mutex_unlock(&e->lock);
-    return give_up(e, (irx__giving_up){.successor = successor});
+    return give_up(e, (irx__giving_up){.is_transfer = is_transfer, .successor = successor});
 }
 
 static bool is_other_candidate(irx_election *e, irx_id session)

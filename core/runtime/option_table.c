@@ -72,7 +72,7 @@ static const irx__option_row table[] = {
     ROW("links_port", "links_port", IRX_OPTION_COUNT, access.links_port, 0, 65535, "0",
         "with links=tcp: the port to listen on; 0: any"),
     TEXT(label, IRX_LABEL_MAX, NULL, "this member's display name; host:pid by default"),
-    BYTES(meta, IRX_META_MAX, "this member's metadata, visible to all members"),
+    BYTES(meta, IRX_OWN_META_MAX, "this member's metadata, visible to all members"),
     FLAG(candidate, "true", "false: observe only; never lead, vote or count toward a quorum"),
     COUNT(priority, -IRX_PRIORITY_MAX, IRX_PRIORITY_MAX, "0",
           "candidates with a higher priority are elected first"),

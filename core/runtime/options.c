@@ -184,12 +184,6 @@ int irx__options_resolve(const irx__settings *settings, const irx_medium_class *
         return irx__error_option(error, "name", NULL,
                                  "is missing: it is required to identify the election");
     }
-    if (!irx__preference_fits(irx__settings_preference(settings), strlen(settings->meta))) {
-        return irx__error_option(error, "meta", NULL,
-                                 "has %zu bytes: with a priority, preemption or the newest "
-                                 "successor it may have %d",
-                                 strlen(settings->meta), IRX_META_MAX - IRX__PREFERENCE_BYTES);
-    }
     int failed = check_medium(settings, medium, error);
     if (failed) {
         return failed;

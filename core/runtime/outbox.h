@@ -144,6 +144,8 @@ irx_id irx__process_of(const irx_election *election, irx_id session);
 /* As the next, for a receiver whose presence is known. */
 int irx__send_message_to(irx_election *election, const irx_message *message, irx_id process,
                          uint64_t ticket);
+/* For a short message of the runtime's own, which may be lost. */
+void irx__post_message(irx_election *election, irx_message *message, irx_id process);
 /* Encodes a message and hands it to the medium; 0, or why it can not leave. */
 int irx__send_message(irx_election *election, const irx_message *message, uint64_t ticket);
 

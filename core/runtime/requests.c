@@ -78,7 +78,7 @@ static int amend(const irx_election *e, irx__request *request)
     case IRX__CHANGES_ELIGIBILITY: next.is_eligible = request->standing.is_eligible; break;
     }
     request->standing = next;
-    return irx__preference_fits(next.preference, next.meta_length) ? 0 : IRX_ETOOLARGE;
+    return 0;
 }
 
 static int bind_to_leadership(const irx_election *e, irx__request *request)
@@ -137,7 +137,7 @@ int irx_election_set_meta(irx_election *e, const void *meta, size_t length, uint
     if (failed) {
         return failed;
     }
-    if (length > IRX_META_MAX) {
+    if (length > IRX_OWN_META_MAX) {
         return IRX_ETOOLARGE;
     }
     return ask(e, new_request(IRX__REQUEST_META, meta, length, ticket), (irx_id){0, 0}, ticket);

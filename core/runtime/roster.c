@@ -174,29 +174,6 @@ bool irx__roster_is_urgent(irx_election *e)
     return ahead < e->departures + WATCHERS;
 }
 
-irx_id irx__roster_next_in_line(const irx_election *e)
-{
-    const irx_member *own = irx__roster_find(e, e->session);
-    const irx_member *first = nullptr;
-    const irx_member *next = nullptr;
-    size_t others = 0;
-    for (size_t i = 0; own && i < e->roster.count; i++) {
-        const irx_member *row = &e->roster.members[i];
-        const char *metas = e->roster.table->metas;
-        if (row == own || !row->candidate ||
-            irx__preference_is_idle(irx__preference_of(row, metas))) {
-            continue;
-        }
-        others++;
-        const irx_member **best = irx__ranks_before(row, own, metas) ? &first : &next;
-        if (!*best || irx__ranks_before(row, *best, metas)) {
-            *best = row;
-        }
-    }
-    const irx_member *chosen = next ? next : first;
-    return chosen && others > 1 ? chosen->session : (irx_id){0, 0};
-}
-
 const irx_member *irx__roster_find(const irx_election *e, irx_id session)
 {
     return irx__member_find(e->roster.members, e->roster.count, session);

@@ -82,3 +82,22 @@ int irx__send_message_to(irx_election *e, const irx_message *message, irx_id pro
     hub->class->send(hub->medium, &e->seat, message->to, process, ticket, bytes, length);
     return 0;
 }
+
+/* It names its receiver's presence itself, because a hidden observer has no row. */
+void irx__post_message(irx_election *e, irx_message *message, irx_id process)
+{
+    unsigned char bytes[IRX_MESSAGE_HEADER_MAX + IRX_LABEL_MAX];
+    message->from = e->session;
+    const size_t length = irx_message_encode(message, bytes, sizeof bytes);
+    const irx_medium_class *class = e->class;
+    if ((class->send || class->send_sign) && is_up(e)) {
+        (class->send ? class->send : class->send_sign)(e->hub->medium, &e->seat, message->to,
+                                                       process, 0, bytes, length);
+    }
+}
+
+void irx__election_notify_leader(irx_election *e)
+{
+    irx__post_message(e, &(irx_message){.kind = IRX_MESSAGE_ROW, .to = e->holder},
+                      irx__process_of(e, e->holder));
+}

@@ -1,6 +1,7 @@
 /* Hands a member's standing to its seat and its engine. */
 #include "runtime/standing.h"
 
+#include "placement/placement.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 
@@ -18,14 +19,9 @@ irx__standing irx__standing_of(const irx__settings *settings)
 void irx__standing_apply(irx_election *e)
 {
     const irx__standing *standing = &e->standing;
-    const irx__preference highest = {IRX_PRIORITY_MAX, true, standing->preference.is_newest_first};
     e->is_idle = atomic_load(&e->use) == IRX__USE_NONE;
-    const irx__preference wanted = e->preempts ? highest
-                                   : e->is_idle && e->options.candidate
-                                       ? irx__preference_idle(standing->preference)
-                                       : standing->preference;
     const irx__preference preference =
-        irx__preference_fits(wanted, standing->meta_length) ? wanted : standing->preference;
+        irx__placement_rank(standing->preference, e->is_idle && e->options.candidate, e->preempts);
     e->seat.meta_length =
         irx__work_list_append(e->listed_work, preference, e->meta, standing->meta_length);
     irx__engine_prefer(e->engine, preference,

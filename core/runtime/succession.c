@@ -346,19 +346,10 @@ static irx__succession *last(const irx_election *e)
     return s->count > 0 ? &s->list[s->count - 1] : NULL;
 }
 
-/* It names its receiver's presence itself, because a hidden observer has no row. */
 static void post(irx_election *e, irx_message *message, irx_id process)
 {
-    unsigned char bytes[IRX_MESSAGE_HEADER_MAX + IRX_LABEL_MAX];
     message->kind = IRX_MESSAGE_PREDECESSOR;
-    message->from = e->session;
-    const size_t length = irx_message_encode(message, bytes, sizeof bytes);
-    const irx_medium_class *class = e->class;
-    if ((class->send || class->send_sign) &&
-        e->hub->channels[IRX_CHANNEL_COMMAND].state == IRX__HUB_UP) {
-        (class->send ? class->send : class->send_sign)(e->hub->medium, &e->seat, message->to,
-                                                       process, 0, bytes, length);
-    }
+    irx__post_message(e, message, process);
 }
 
 void irx__succession_ask(irx_election *e)

@@ -19,7 +19,7 @@ static const char *cause(irx_succession_reason reason)
     case IRX_SUCCESSION_RESIGNED: return "resigned";
     case IRX_SUCCESSION_TRANSFERRED: return "transferred the leadership";
     case IRX_SUCCESSION_PREEMPTED: return "handed over to a higher priority";
-    case IRX_SUCCESSION_LACKED_JOB: return "handed over because it lacked a job that was due";
+    case IRX_SUCCESSION_LACKED_JOB: return "handed over because it lacked a job or other work";
     case IRX_SUCCESSION_HOST_STALLED: return "gave up because its application stalled";
     case IRX_SUCCESSION_RELEASED: return "released the leadership";
     case IRX_SUCCESSION_STORE_CHANGED: return "lost the leadership in a change of the backend";

@@ -174,9 +174,8 @@ int irx__election_open(irx_election **election, const char *url, const irx_optio
 void irx__work_end(irx_election *election);
 /* Does the leadership hold, draining included? No pulse; *token (may be null) only if so. */
 bool irx__holds(const irx_election *election, irx_token *token);
-/* Resigns for work that has failed, in favour of the candidate that ranks next. Otherwise the first
- * two would take turns, and a healthy third would never lead. IRX_ENOTLEADER. */
-int irx__pass_on(irx_election *election);
+/* Resigns in favour of this successor, which may be none, or transfers to it. No pulse. IRX_ENOTLEADER. */
+int irx__hand_over(irx_election *election, irx_id successor, bool is_transfer);
 
 /* Refuses a handle that was started before a fork; counts as a pulse, unless the application wants
  * to send those itself. */
@@ -222,6 +221,8 @@ void irx__election_allow_sweeps(irx_election *election, int64_t lease_ns);
 /* Notes why the leader of this term is asked to yield to this member. Term 0: none is. */
 void irx__election_expect_yield(irx_election *election, uint64_t term,
                                 irx_succession_reason reason);
+/* Has the leader read the member table, if the backend can tell it. */
+void irx__election_notify_leader(irx_election *election);
 /* As irx__engine_end_patience. */
 bool irx__election_end_patience(irx_election *election);
 

@@ -118,7 +118,8 @@ static bool is_alike(const irx__tick_facts *a, const irx__tick_facts *b)
            a->leader_term == b->leader_term && a->is_stopping == b->is_stopping &&
            a->is_closing == b->is_closing && a->may_take_over == b->may_take_over &&
            a->leader_declares == b->leader_declares && a->leader_lives == b->leader_lives &&
-           a->leader_is_unheard == b->leader_is_unheard && !a->refusal == !b->refusal &&
+           a->holds_runs == b->holds_runs && a->leader_is_unheard == b->leader_is_unheard &&
+           !a->refusal == !b->refusal &&
            (a->lease_wait_ends_ms > 0) == (b->lease_wait_ends_ms > 0) &&
            (a->lock_wait_ends_ms > 0) == (b->lock_wait_ends_ms > 0);
 }
@@ -169,7 +170,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
         .has_abandoned = facts->leads && ticks->abandoned_term == facts->token.term,
         .has_lost_lock = facts->holds && ticks->lost_lock_term == facts->token.term,
     };
-    irx__takeover_decide(ticks, &needs);
+    irx__takeover_survey(ticks, &needs.findings);
     needs.wake_ms = polls_wake_ms < ticks->deadline_ms ? polls_wake_ms : ticks->deadline_ms;
     for (size_t i = 0; i < ticks->page_count; i++) {
         const irx__page *page = &ticks->pages[i];

@@ -203,7 +203,7 @@ static void what_a_later_library_says_is_newer(void **state)
         assert_decoded(IRX_DECODED_MALFORMED, length);
         bytes[AT_VERSION] = 1;
         assert_decoded(IRX_DECODED_MALFORMED, length);
-        for (unsigned kind = IRX_MESSAGE_EXIT + 1; kind < 256; kind++) {
+        for (unsigned kind = IRX_MESSAGE_ROW + 1; kind < 256; kind++) {
             bytes[AT_KIND] = (uint8_t)kind;
             assert_decoded(IRX_DECODED_NEWER, length);
             assert_decoded(IRX_DECODED_NEWER, AT_KIND + 1);

@@ -237,7 +237,7 @@ bool sim_bus_stray(sim_world *w, int who, int64_t by)
     switch (by) {
     case STRAY_FOREIGN: letter.bytes[sim_draw(&w->random, 2)] ^= 0x20; break;
     case STRAY_LATER_VERSION: letter.bytes[2]++; break;
-    case STRAY_LATER_KIND: letter.bytes[3] = IRX_MESSAGE_EXIT + 1; break;
+    case STRAY_LATER_KIND: letter.bytes[3] = IRX_MESSAGE_ROW + 1; break;
     case STRAY_CUT_SHORT: letter.length -= 1 + sim_draw(&w->random, letter.length); break;
     default:
         if (by >= STRAY_OTHER_PRESENCE && !forge_presence(w, &letter)) {

@@ -35,10 +35,10 @@ static void a_slow_leader_is_neither_asked_nor_in_conflict(void **state)
     (void)state;
     wait_as_standby("{'':{'by':8}}");
     pass_time(10 * PATIENCE_MS);
-    assert_false(f.needs.seeks_leadership || f.needs.conflict.code);
+    assert_false(f.plan.insists || f.conflict.code);
     set_page("{'':{'by':9}}");
     pass_time(PATIENCE_MS);
-    assert_true(f.needs.seeks_leadership);
+    assert_true(f.plan.insists);
 }
 
 static void a_takeover_waits_half_of_the_grace_for_a_run(void **state)
@@ -49,11 +49,11 @@ static void a_takeover_waits_half_of_the_grace_for_a_run(void **state)
     const request *plan =
         wait_as_standby("{'b':{'rule':'s','outcome':'running','tick':1,'term':9},'':{'by':9}}");
     pass_time(IRX_GRACE_DEFAULT_MS / 2 - 1);
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
     end_request(plan, IRX_JOB_INTERRUPTED);
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
     pass_time(1);
-    assert_true(f.needs.seeks_leadership);
+    assert_true(f.plan.insists);
 }
 
 static void a_leader_that_adds_the_job_later_owes_the_standbys_tick(void **state)
@@ -66,7 +66,7 @@ static void a_leader_that_adds_the_job_later_owes_the_standbys_tick(void **state
     advance();
     assert_true(page_has("'dueMs':1800000000000"));
     pass_time(2 * PATIENCE_MS);
-    assert_false(f.needs.seeks_leadership || f.needs.claims_pages);
+    assert_false(f.plan.insists || f.needs.claims_pages);
 }
 
 static void an_idle_job_costs_no_request(void **state)

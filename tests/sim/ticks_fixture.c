@@ -156,6 +156,12 @@ void advance(void)
         f.needs = irx__ticks_advance(f.ticks, &f.facts);
     } while (!f.delays_writes && end_writes(IRX__WRITE_CONFIRMED));
     assert_true(f.needs.wake_ms > f.facts.now_ms);
+    const irx__placement_facts facts = {.now_ms = f.facts.now_ms,
+                                        .term = f.facts.leader_term,
+                                        .jobs = &f.needs.findings,
+                                        .patience_ms = PATIENCE_MS};
+    f.plan = irx__placement_advance(&(irx__placement){}, &facts);
+    irx__job_conflict_describe(&f.conflict, f.plan.job_conflict, facts.jobs, f.facts.label);
 }
 
 void pass_time(int64_t ms)

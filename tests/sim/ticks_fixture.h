@@ -4,6 +4,7 @@
 #define TICKS_FIXTURE_H
 
 #include "cmocka_all.h"
+#include "placement/placement.h"
 #include "ticks/rules/rules.h"
 
 #include <stdio.h>
@@ -34,6 +35,8 @@ typedef struct fixture {
     irx__ticks *ticks;
     irx__tick_facts facts;
     irx__tick_needs needs;
+    irx__placement_plan plan; /* for those needs */
+    irx_error conflict;
     fixture_page pages[FIXTURE_PAGES];
     uint64_t page_term; /* 0: the pages are not owned */
     bool delays_writes; /* until answer_write */

@@ -1,5 +1,5 @@
 /* Jobs whose schedules differ, that are renamed, or that nobody schedules any more, rule by rule. */
-#include "ticks/missing_work.h"
+#include "placement/missing_work.h"
 #include "ticks_fixture.h"
 #include "ticks_groups.h"
 
@@ -112,7 +112,7 @@ static bool seeks_leadership_after_replacing(int64_t gap_ms, uint64_t leader_ter
     follow(leader_term);
     ASK(.tick = 20, .schedule = "r");
     pass_time(1);
-    return f.needs.seeks_leadership;
+    return f.plan.insists;
 }
 
 static void a_coalesced_tick_continues_the_wait_for_a_takeover(void **state)

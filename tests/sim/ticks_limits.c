@@ -119,7 +119,7 @@ static void a_leader_that_inherits_a_delay_is_not_taken_to_lack_the_job(void **s
     ASK_AS(WAIT, .tick = 2);
     for (int i = 0; i < 10; i++) {
         pass_time(PATIENCE_MS);
-        assert_false(f.needs.seeks_leadership);
+        assert_false(f.plan.insists);
     }
 }
 

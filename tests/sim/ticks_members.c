@@ -176,7 +176,9 @@ static void ask_for_tick(member *m, int job, int64_t tick, irx_once_mode mode)
         .tick = tick,
         .mode = mode,
         .next = is_bare ? 0 : tick + PERIOD_MS,
-        .schedule = w.faults & DECLARED ? "r" : NULL,
+        .schedule = w.faults & UNLIKE     ? names[job]
+                    : w.faults & DECLARED ? "r"
+                                          : NULL,
         .trust_leader = is_bare,
         .retry = job >= FIRST_RETRIED && (!is_bare || (w.faults & LONG)),
     };
@@ -291,6 +293,7 @@ void restart(member *m)
     m->is_poked = true;
     m->asked = m->holds_until_ms = 0;
     m->needs = (irx__tick_needs){0};
+    m->plan = (irx__placement_plan){};
     memset(m->plans, 0, sizeof m->plans);
     memset(m->views, 0, sizeof m->views);
     memset(m->is_read, 0, sizeof m->is_read);
@@ -321,6 +324,11 @@ void step(member *m)
         m->is_poked = false;
         m->facts = facts;
         m->needs = irx__ticks_advance(m->ticks, &facts);
+        const irx__placement_facts found = {.now_ms = facts.now_ms,
+                                            .term = facts.leader_term,
+                                            .jobs = &m->needs.findings,
+                                            .patience_ms = facts.patience_ms};
+        m->plan = irx__placement_advance(&(irx__placement){}, &found);
     }
     tend_pages(m, facts.leads || (facts.holds && m->needs.is_busy) || m->needs.claims_pages);
 }

@@ -180,10 +180,30 @@ static void different_jobs_cause_a_conflict_and_at_most_one_handover(void **stat
         const unsigned led = w.members[w.leader].jobs;
         for (int i = 0; i < MEMBERS; i++) {
             const member *m = &w.members[i];
-            CHECK(m->needs.conflict.code == (m->jobs == led ? 0 : IRX_ECONFLICT), i, 0);
+            CHECK((m->plan.job_conflict == IRX__CONFLICT_NONE) == (m->jobs == led), i, 0);
         }
         for (int job = 0; job < JOBS; job++) {
             CHECK(w.tallies[job][TICKS - 1].starts == (int)(led >> job & 1), job, TICKS - 1);
+        }
+    }
+}
+
+static void jobs_that_take_turns_run_each_tick_once(void **state)
+{
+    (void)state;
+    for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(SHARE_OF_SEEDS)); seed++) {
+        begin_world(seed, TAKE_OVER | DECLARED | UNLIKE);
+        const unsigned shared = (unsigned)draw(4) << 2;
+        for (int i = 0; i < MEMBERS; i++) {
+            w.members[i].jobs = shared | 1u << (i < 2 ? i : draw(2));
+            w.members[i].skew_ms = 0;
+        }
+        run_for(END_MS);
+        for (int job = 0; job < JOBS; job++) {
+            for (int i = 0; ((shared | 3) >> job & 1) && i < TICKS; i++) {
+                const tally *t = &w.tallies[job][i];
+                CHECK(t->starts == 1 && t->is_finished && !t->is_reported, job, i);
+            }
         }
     }
 }
@@ -196,6 +216,7 @@ int run_policy_worlds(void)
         SEEDED(a_job_that_the_leader_lacks_runs_within_three_timeouts),
         SEEDED(a_leader_that_schedules_late_costs_no_tick),
         SEEDED(different_jobs_cause_a_conflict_and_at_most_one_handover),
+        SEEDED(jobs_that_take_turns_run_each_tick_once),
         SEEDED(long_runs_cost_only_the_ticks_that_they_skip),
         SEEDED(a_runner_that_lives_on_is_not_overlapped),
         SEEDED(crashes_and_a_failing_store_cause_no_overlap),

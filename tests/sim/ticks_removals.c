@@ -1,5 +1,5 @@
 /* A job that is removed and added again. It is due every hour, has catchUp, and a grace period of five minutes. */
-#include "ticks/missing_work.h"
+#include "placement/missing_work.h"
 #include "ticks_fixture.h"
 #include "ticks_groups.h"
 

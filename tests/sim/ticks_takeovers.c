@@ -8,9 +8,9 @@ static void a_standby_asks_for_the_leadership_after_two_timeouts(void **state)
     follow(9);
     ASK(.tick = 1);
     pass_time(PATIENCE_MS - 1);
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
     pass_time(1);
-    assert_true(f.needs.seeks_leadership && !f.needs.conflict.code);
+    assert_true(f.plan.insists && !f.conflict.code);
 }
 
 static void each_leader_has_two_timeouts(void **state)
@@ -21,9 +21,9 @@ static void each_leader_has_two_timeouts(void **state)
     pass_time(PATIENCE_MS);
     follow(10);
     pass_time(PATIENCE_MS - 1);
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
     pass_time(1);
-    assert_true(f.needs.seeks_leadership);
+    assert_true(f.plan.insists);
 }
 
 static void a_leader_has_two_timeouts_for_each_page_of_new_jobs(void **state)
@@ -34,9 +34,9 @@ static void a_leader_has_two_timeouts_for_each_page_of_new_jobs(void **state)
     pass_time(PATIENCE_MS - 1);
     set_page("{'':{'more':true}}");
     pass_time(PATIENCE_MS - 1);
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
     pass_time(1);
-    assert_true(f.needs.seeks_leadership);
+    assert_true(f.plan.insists);
 }
 
 static void a_younger_standby_lets_the_oldest_ask_first(void **state)
@@ -46,9 +46,9 @@ static void a_younger_standby_lets_the_oldest_ask_first(void **state)
     f.facts.has_elder = true;
     ASK(.tick = 1);
     pass_time(PATIENCE_MS);
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
     pass_time(PATIENCE_MS / 8);
-    assert_true(f.needs.seeks_leadership);
+    assert_true(f.plan.insists);
 }
 
 static void a_member_that_cannot_lead_does_not_ask(void **state)
@@ -58,7 +58,7 @@ static void a_member_that_cannot_lead_does_not_ask(void **state)
     f.facts.may_take_over = false;
     ASK(.tick = 1);
     pass_time(PATIENCE_MS);
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
 }
 
 static void a_leader_that_has_the_job_is_not_asked(void **state)
@@ -71,7 +71,7 @@ static void a_leader_that_has_the_job_is_not_asked(void **state)
     ASK(.job = "b", .tick = 1);
     ASK(.job = "c", .tick = 1);
     pass_time(PATIENCE_MS);
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
 }
 
 /* On a standby whose tick 10 has waited for `waited_ms` when the leader of term 9 stores this page. */
@@ -84,8 +84,8 @@ static bool still_takes_over(int64_t waited_ms, const char *page)
     pass_time(waited_ms);
     set_page(page);
     pass_time(PATIENCE_MS - waited_ms);
-    assert_int_equal(f.needs.conflict.code, 0);
-    return f.needs.seeks_leadership;
+    assert_int_equal(f.conflict.code, 0);
+    return f.plan.insists;
 }
 
 static void a_leader_that_adds_the_job_after_a_waiting_tick_is_still_asked(void **state)
@@ -107,7 +107,7 @@ static void a_leader_that_adds_the_job_after_a_waiting_tick_is_still_asked(void 
     set_page(later);
     ASK(.tick = 10, .next = 20, .schedule = "r"); /* this leader was never seen to lack the job */
     pass_time(PATIENCE_MS);
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
 }
 
 /* APScheduler's interval tick 10 is due at any time before 20, depending on when the member started. */
@@ -131,7 +131,7 @@ static void a_former_leader_s_skip_does_not_prevent_a_takeover(void **state)
     ASK(.tick = 10, .next = 20, .schedule = "r");
     set_page("{'a':{'rule':'r','dueMs':20,'outcome':'none','skipped':0,'by':9}}");
     pass_time(PATIENCE_MS);
-    assert_true(f.needs.seeks_leadership);
+    assert_true(f.plan.insists);
 }
 
 static void a_standby_stops_asking_when_its_tick_has_timed_out(void **state)
@@ -141,9 +141,9 @@ static void a_standby_stops_asking_when_its_tick_has_timed_out(void **state)
     const request *r = ASK(.tick = 1, .grace_ms = 5000);
     pass_time(5000);
     assert_true(has_failed(r, IRX_ETIMEOUT, "the leader does not schedule this job"));
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
     ASK(.tick = 2);
-    assert_true(f.needs.seeks_leadership);
+    assert_true(f.plan.insists);
 }
 
 static void a_new_leader_marks_the_jobs_that_it_has(void **state)
@@ -219,8 +219,8 @@ static bool finds_conflict(const char *page, const char *schedule)
     set_page(page);
     ASK(.tick = 1, .schedule = schedule);
     pass_time(PATIENCE_MS);
-    assert_true(f.needs.seeks_leadership == !f.needs.conflict.code);
-    return f.needs.conflict.code == IRX_ECONFLICT;
+    assert_true(f.plan.insists == !f.conflict.code);
+    return f.conflict.code == IRX_ECONFLICT;
 }
 
 static void a_conflict_names_the_jobs_of_both_sides(void **state)
@@ -232,9 +232,48 @@ static void a_conflict_names_the_jobs_of_both_sides(void **state)
                        "'d':{'rule':'r','outcome':'none','by':9}}",
                        "r"));
     assert_non_null(
-        strstr(f.needs.conflict.text,
+        strstr(f.conflict.text,
                "the leader lacks \"a\", which cannot run, and the standby me lacks \"b\", "
-               "\"xxxxxxxxxxxxxxxxxxxxxxxxxxx...\" and 1 more. Give every candidate all jobs"));
+               "\"xxxxxxxxxxxxxxxxxxxxxxxxxxx...\" and 1 more. Give each program its own"));
+}
+
+static bool takes_turn(const char *page, const char *schedule)
+{
+    replace_member();
+    follow(9);
+    set_page(page);
+    ASK(.tick = 1, .schedule = schedule);
+    pass_time(PATIENCE_MS);
+    assert_true(f.plan.takes_turn == !f.conflict.code && !f.plan.insists);
+    return f.plan.takes_turn;
+}
+
+static void jobs_take_turns_unless_one_may_be_another_s_new_name(void **state)
+{
+    (void)state;
+    const char *page = "{'b':{'rule':'r +7 ms','outcome':'none','by':9}}";
+    assert_true(takes_turn(page, "s"));
+    assert_false(takes_turn(page, "r"));
+    assert_false(takes_turn(page, "r +9 ms"));
+    assert_false(takes_turn("{'b':{'outcome':'running','tick':1,'term':9}}", "s"));
+    assert_false(takes_turn("{'b':{'rule':'r','outcome':'running','tick':1,'term':9}}", NULL));
+
+    assert_true(takes_turn(page, "s"));
+    ASK(.job = "c", .tick = 1, .schedule = "r");
+    assert_true(!f.plan.takes_turn && f.conflict.code == IRX_ECONFLICT);
+}
+
+static void a_standby_without_jobs_finds_those_of_the_leader_on_request(void **state)
+{
+    (void)state;
+    follow(9);
+    set_page("{'b':{'rule':'r','outcome':'none','by':8}}");
+    assert_false(f.needs.findings.is_compared);
+    f.facts.compares_jobs = true;
+    advance();
+    assert_true(f.needs.findings.is_compared && !f.needs.findings.may_lack);
+    set_page("{'b':{'rule':'r','outcome':'none','by':9}}");
+    assert_true(f.needs.findings.may_lack);
 }
 
 static void a_conflict_needs_evidence_that_the_standby_lacks_a_job(void **state)
@@ -255,10 +294,10 @@ static void a_conflict_ends_when_either_side_has_the_other_s_jobs(void **state)
     const char *page = "{'b':{'rule':'r','outcome':'none','by':9}}";
     assert_true(finds_conflict(page, "r"));
     ASK(.job = "b", .mode = IRX_ONCE_ANNOUNCE, .schedule = "r");
-    assert_true(f.needs.seeks_leadership && !f.needs.conflict.code);
+    assert_true(f.plan.insists && !f.conflict.code);
     assert_true(finds_conflict(page, "r"));
     set_page("{'a':{'outcome':'none','by':9},'b':{'rule':'r','outcome':'none','by':9}}");
-    assert_true(!f.needs.seeks_leadership && !f.needs.conflict.code);
+    assert_true(!f.plan.insists && !f.conflict.code);
 }
 
 static void a_conflict_lasts_until_a_scheduled_job_is_withdrawn(void **state)
@@ -267,9 +306,9 @@ static void a_conflict_lasts_until_a_scheduled_job_is_withdrawn(void **state)
     assert_true(finds_conflict("{'b':{'rule':'r','outcome':'none','by':9}}", "r"));
     pass_time(3600000);
     advance();
-    assert_int_equal(f.needs.conflict.code, IRX_ECONFLICT);
+    assert_int_equal(f.conflict.code, IRX_ECONFLICT);
     ASK(.mode = IRX_ONCE_WITHDRAW);
-    assert_int_equal(f.needs.conflict.code, 0);
+    assert_int_equal(f.conflict.code, 0);
 }
 
 static void a_job_without_a_schedule_is_expected_again_for_ten_minutes(void **state)
@@ -277,9 +316,9 @@ static void a_job_without_a_schedule_is_expected_again_for_ten_minutes(void **st
     (void)state;
     assert_true(finds_conflict("{'b':{'outcome':'running','tick':1,'term':9}}", NULL));
     pass_time(IRX_GRACE_DEFAULT_MS - PATIENCE_MS + 599999);
-    assert_int_equal(f.needs.conflict.code, IRX_ECONFLICT);
+    assert_int_equal(f.conflict.code, IRX_ECONFLICT);
     pass_time(1);
-    assert_int_equal(f.needs.conflict.code, 0);
+    assert_int_equal(f.conflict.code, 0);
 }
 
 static void a_leader_s_job_counts_while_it_is_expected_again(void **state)
@@ -291,10 +330,10 @@ static void a_leader_s_job_counts_while_it_is_expected_again(void **state)
     ASK(.tick = 1, .grace_ms = 3600000);
     pass_time(799999);
     advance();
-    assert_int_equal(f.needs.conflict.code, IRX_ECONFLICT);
+    assert_int_equal(f.conflict.code, IRX_ECONFLICT);
     pass_time(1);
     advance();
-    assert_true(f.needs.seeks_leadership);
+    assert_true(f.plan.insists);
 }
 
 /* How long a new leader with an older candidate beside it delays its first request. */
@@ -390,10 +429,10 @@ static void a_leader_s_job_that_ran_once_counts_for_ten_minutes(void **state)
     ASK(.tick = 1, .grace_ms = 3600000);
     pass_time(599999);
     advance();
-    assert_int_equal(f.needs.conflict.code, IRX_ECONFLICT);
+    assert_int_equal(f.conflict.code, IRX_ECONFLICT);
     pass_time(1);
     advance();
-    assert_true(f.needs.seeks_leadership);
+    assert_true(f.plan.insists);
 }
 
 int run_takeover_cases(void)
@@ -416,6 +455,8 @@ int run_takeover_cases(void)
         CASE(a_withdrawn_job_loses_its_schedule_and_mark_but_not_its_tick),
         CASE(a_standby_withdraws_a_job_without_a_write),
         CASE(a_conflict_names_the_jobs_of_both_sides),
+        CASE(jobs_take_turns_unless_one_may_be_another_s_new_name),
+        CASE(a_standby_without_jobs_finds_those_of_the_leader_on_request),
         CASE(a_conflict_needs_evidence_that_the_standby_lacks_a_job),
         CASE(a_conflict_ends_when_either_side_has_the_other_s_jobs),
         CASE(a_conflict_lasts_until_a_scheduled_job_is_withdrawn),

@@ -81,7 +81,7 @@ static void follow_unheard_leader(void)
     follow(TERM + 1);
     ASK(.tick = NOW);
     pass_time(3 * PATIENCE_MS + 100);
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
 }
 
 static void a_leader_has_its_whole_patience_after_an_outage(void **state)
@@ -91,9 +91,9 @@ static void a_leader_has_its_whole_patience_after_an_outage(void **state)
     f.facts.leader_is_unheard = false;
     advance();
     pass_time(PATIENCE_MS - 1);
-    assert_false(f.needs.seeks_leadership);
+    assert_false(f.plan.insists);
     pass_time(1);
-    assert_true(f.needs.seeks_leadership);
+    assert_true(f.plan.insists);
 }
 
 static void a_leader_that_renews_rarely_is_asked_in_the_end(void **state)
@@ -101,7 +101,7 @@ static void a_leader_that_renews_rarely_is_asked_in_the_end(void **state)
     (void)state;
     follow_unheard_leader();
     pass_time(8 * PATIENCE_MS);
-    assert_true(f.needs.seeks_leadership);
+    assert_true(f.plan.insists);
 }
 
 static void a_new_leadership_ends_the_backoff_after_a_refused_write(void **state)

@@ -1,5 +1,5 @@
 /* Supervised work beside jobs: which runs a resignation waits for, and when a standby reports its leader. */
-#include "ticks/missing_work.h"
+#include "placement/missing_work.h"
 #include "ticks_fixture.h"
 #include "ticks_groups.h"
 
@@ -17,6 +17,36 @@ static void a_run_counts_from_its_write_to_its_end_or_that_of_its_leadership(voi
     assert_false(irx__ticks_has_run(f.ticks, TERM + 1));
     assert_int_equal(end_request(run, IRX_JOB_DONE), 0);
     assert_false(irx__ticks_has_run(f.ticks, TERM));
+}
+
+static void a_move_holds_new_runs_back_until_it_is_made_or_given_up(void **state)
+{
+    (void)state;
+    const request *first = ASK(.tick = 1);
+    f.facts.holds_runs = true;
+    const request *held = ASK(.job = "b", .tick = 1);
+    pass_time(IRX_GRACE_DEFAULT_MS / 4);
+    assert_int_equal(end_request(first, IRX_JOB_DONE), 0);
+    assert_true(held->is_open && !irx__ticks_has_run(f.ticks, TERM));
+    f.facts.holds_runs = false;
+    advance();
+    assert_true(has_started(held, 1));
+}
+
+static void a_long_run_holds_the_others_back_once_for_half_of_their_grace(void **state)
+{
+    (void)state;
+    const request *lasting = ASK(.tick = 1);
+    f.facts.holds_runs = true;
+    const request *held = ASK(.job = "b", .tick = 1, .grace_ms = 8000);
+    const request *patient = ASK(.job = "c", .tick = 1);
+    pass_time(3999);
+    assert_true(held->is_open);
+    pass_time(2);
+    assert_true(has_started(held, 1) && has_started(patient, 1));
+    assert_true(has_started(ASK(.job = "d", .tick = 1), 1));
+    assert_int_equal(end_request(lasting, IRX_JOB_DONE), 0);
+    assert_true(ASK(.job = "e", .tick = 1)->is_open);
 }
 
 static void a_list_keeps_the_meta_and_never_hides_work(void **state)
@@ -99,6 +129,8 @@ int run_work_cases(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(a_run_counts_from_its_write_to_its_end_or_that_of_its_leadership),
+        CASE(a_move_holds_new_runs_back_until_it_is_made_or_given_up),
+        CASE(a_long_run_holds_the_others_back_once_for_half_of_their_grace),
         CASE(a_list_keeps_the_meta_and_never_hides_work),
         CASE(no_list_means_no_work),
         CASE(only_a_live_leader_without_the_work_is_reported_and_in_time),

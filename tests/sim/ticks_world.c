@@ -113,10 +113,12 @@ static void strike_at_random(member *m)
 
 static int who_asks(void)
 {
-    const int first = (int)draw(MEMBERS);
+    /* A leader grants the requests for a turn in order. */
+    const int first = w.faults & UNLIKE ? w.leader + 1 : (int)draw(MEMBERS);
     for (int i = 0; (w.faults & TAKE_OVER) && i < MEMBERS; i++) {
         const member *m = &w.members[(first + i) % MEMBERS];
-        if (m->needs.seeks_leadership && m->facts.leader_term == w.term && is_in_touch(m)) {
+        if ((m->plan.insists || m->plan.takes_turn) && m->facts.leader_term == w.term &&
+            is_in_touch(m)) {
             return (int)(m - w.members);
         }
     }

@@ -9,6 +9,7 @@
 #include "ledger/ledger.h"
 #include "ledger/table.h"
 #include "locks/direct.h"
+#include "placement/placement.h"
 #include "ticks/ticks.h"
 
 #include <inttypes.h>
@@ -30,7 +31,8 @@ enum {
     LONG = 8192,       /* runs outlast their period, and each job has a policy for that */
     DECLARED = 16384,  /* schedulers name their schedule, and announce their jobs */
     TAKE_OVER = 32768, /* a leader yields to a standby that asks */
-    PLANNED = 65536    /* schedulers leave it to the core which ticks are owed */
+    PLANNED = 65536,   /* schedulers leave it to the core which ticks are owed */
+    UNLIKE = 131072    /* each job has a schedule of its own */
 };
 enum { SHORT_GRACE_MS = 2000, ALL_JOBS = (1 << JOBS) - 1, BAD_TICK = 5 };
 enum { SKIPS, WAITS, RETRIES, SKIPS_AND_RETRIES }; /* the jobs, with LONG */
@@ -101,7 +103,8 @@ typedef struct stored_lock {
 typedef struct member {
     irx__ticks *ticks;
     irx__tick_needs needs;
-    stored views[PAGES]; /* `term` is that of its own claim */
+    irx__placement_plan plan; /* for those needs */
+    stored views[PAGES];      /* `term` is that of its own claim */
     bool is_read[PAGES];
     bool is_claiming[PAGES];
     int64_t yields_until_ms; /* to a member that has taken a page from it */

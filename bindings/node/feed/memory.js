@@ -1,11 +1,10 @@
 'use strict';
 // How far this instance knows its feed to have got. That shows when Redis has lost writes; a feed never resumes from it.
 
+const { limits } = require('../native/native.js');
+
 /** @import { Election } from '../index.js' */
 /** @import { Mark } from './store-types.js' */
-
-/** The application's own metadata stays beside ours, unless both might not fit. */
-const OWN_META_MAX = 1500;
 
 /** Any member can have written it. @param {any} it @returns {it is Mark} */
 const isMark = (it) => Number.isInteger(it?.seeks) && Number.isInteger(it.events);
@@ -96,12 +95,17 @@ class Memory {
     const mark = this.mark?.position == null ? null : this.mark;
     const answers = this.#answers;
     if (!election || !(mark || answers)) return;
-    this.#isShared = mark !== null;
     const { meta } = election;
-    const own = { ...(typeof meta === 'object' && meta), interrexFeed: undefined };
-    const kept = Buffer.byteLength(JSON.stringify([own, answers])) <= OWN_META_MAX ? own : {};
+    const ours = { key: this.#key, mark, answers };
+    const fits = (/** @type {object} */ it) => Buffer.byteLength(JSON.stringify(it)) <= limits.meta;
+    // The application's own metadata gives way first, and then the mark, which is shared again later.
+    const shared = [
+      { ...(typeof meta === 'object' && meta), interrexFeed: ours },
+      { interrexFeed: ours },
+    ].find(fits);
+    this.#isShared = mark !== null && shared !== undefined;
     election
-      .setMeta({ ...kept, interrexFeed: { key: this.#key, mark, answers } })
+      .setMeta(shared ?? { interrexFeed: { ...ours, mark: null } })
       .catch(() => (this.#isShared = false));
   }
 }

@@ -212,7 +212,8 @@ class Runner {
   /** Another instance may reach the queue. @param {Error} silence */
   #giveUp(silence) {
     const { election, policy, report } = this.#plan;
-    if (policy.resignAfter === Infinity || !election.isLeader() || this.#work.isAlone()) return;
+    if (policy.resignAfter === Infinity || !election.isLeader() || !this.#work.movesForFailure())
+      return;
     const trouble = this.#troubleOf(silence);
     report.noteError(trouble, false);
     report.publish();

@@ -226,11 +226,6 @@ class KeyTask {
     this.#host.ability.noteFailing(isFailing);
   }
 
-  // One key never moves its partition.
-  isAlone() {
-    return true;
-  }
-
   /** It has ignored its abort, and no restart is possible until it returns. */
   giveUp() {
     const run = this.#wanted(this.#called);

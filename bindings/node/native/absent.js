@@ -21,7 +21,7 @@ function absentAddon(reason, version = '') {
     refuse,
     version,
     file: '',
-    limits: { meta: 4096, message: 65_536, value: 65_536, priority: 1_000_000, jobName: 1024 },
+    limits: { meta: 3072, message: 65_536, value: 65_536, priority: 1_000_000, jobName: 1024 },
     defaults: { grace: 60_000, callTimeout: 30_000 },
     options: [{ key: 'drain_limit_ms', name: 'drain_limit', default: '5000' }], // read at import
     trim,

@@ -357,6 +357,7 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::GraceExtension>("graceExtension"),
                         InstanceMethod<&Handle::Jobs>("jobs"),
                         InstanceMethod<&Handle::HasRunningJobs>("hasRunningJobs"),
+                        InstanceMethod<&Handle::JudgeFailure>("judgeFailure"),
                         InstanceMethod<&Handle::ResignAfterJobs>("resignAfterJobs"),
                         InstanceMethod<&Handle::Problems>("problems"),
                         InstanceMethod<&Handle::PollDeclare>("pollDeclare"),

@@ -144,6 +144,7 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value OnceEnd(const Napi::CallbackInfo &info);
     Napi::Value Jobs(const Napi::CallbackInfo &info);
     Napi::Value HasRunningJobs(const Napi::CallbackInfo &info);
+    Napi::Value JudgeFailure(const Napi::CallbackInfo &info);
     Napi::Value ResignAfterJobs(const Napi::CallbackInfo &info);
     Napi::Value Problems(const Napi::CallbackInfo &info);
     Napi::Value WorkFailing(const Napi::CallbackInfo &info);

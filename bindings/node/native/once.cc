@@ -117,6 +117,13 @@ Napi::Value Handle::HasRunningJobs(const Napi::CallbackInfo &info)
     return Napi::Boolean::New(info.Env(), irx_election_has_running_jobs(election_));
 }
 
+// judgeFailure(isHung): an irx_move
+Napi::Value Handle::JudgeFailure(const Napi::CallbackInfo &info)
+{
+    const irx_move move = irx_election_judge_failure(election_, info[0].ToBoolean());
+    return Napi::Number::New(info.Env(), static_cast<int>(move));
+}
+
 Napi::Value Handle::ResignAfterJobs(const Napi::CallbackInfo &info)
 {
     return Answer(info.Env(), irx_election_resign_after_jobs(election_));

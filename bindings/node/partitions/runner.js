@@ -85,7 +85,6 @@ class Runner {
         handler.report(partition, problem);
       },
       recovered: () => handler.recovered?.(partition),
-      isAlone: () => true,
       giveUp() {},
       noteWorking: (isWorking) => ability.note(index, isWorking),
       noteFailing: (isFailing) => ability.noteFailing(isFailing),

@@ -7,9 +7,9 @@ const { isEnding } = require('./interruption.js');
 
 const WHY_IT_STAYS = {
   restart: '',
-  stay: ' because no other instance can lead',
+  stay: ' because no other instance can take the work',
   defer: ' because resigning would abort a running job',
-  keep: ' because this instance has already handed over for it a short while ago',
+  keep: ' because this instance has already handed over for failed work a short while ago',
 };
 
 /** The text that follows "failed". @param {Problem} problem */

@@ -14,9 +14,8 @@ export interface Policy {
   readonly resignAfter: number;
   readonly progressTimeout: number | undefined;
   /**
-   * Makes it a poll: the handler is called again this long after each call, and its failures move the leadership ever more
-   * rarely. Progress then ends the count of failures only in a call that has lasted
-   * `resetAfter`.
+   * Makes it a poll: the handler is called again this long after each call. Progress then ends the count of failures only in a
+   * call that has lasted `resetAfter`.
    */
   readonly interval: number | undefined;
   /** Each call has a leadership of its own, which ends when the call fails. A `progressTimeout` implies it. */
@@ -43,6 +42,12 @@ export type Limits = Pick<
 /** Throws the error for a bad option. `rule` completes "it must be". */
 export type Refuse = (name: string, value: unknown, rule: string) => never;
 
+/**
+ * What the core makes of too many failures, as irx_move. `defer` is a restart until no job is running, `stay` one because no
+ * other member could do the work, and `keep` one because this member has handed over a short while ago.
+ */
+export type Move = 'resign' | 'defer' | 'stay' | 'keep';
+
 export interface Problem {
   readonly kind: 'error' | 'timeout' | 'overdue';
   /** What the handler threw, or an `InterrexError` with the code `TIMEOUT`. */
@@ -52,11 +57,7 @@ export interface Problem {
   readonly failure?: {
     readonly attempt: number;
     readonly delay: number;
-    /**
-     * `stay` is a restart where the member would resign if another could lead, `defer` if no job were running, and `keep` if
-     * it had not resigned for this work a short while ago.
-     */
-    readonly next: 'restart' | 'stay' | 'defer' | 'keep' | 'resign';
+    readonly next: 'restart' | Move;
   };
 }
 
@@ -74,12 +75,10 @@ export interface Task {
   /** Makes a drain wait until the result is called. Null if the leadership takes no more work. */
   hold(leadership: Leadership): (() => void) | null;
   report(problem: Problem): void;
-  /** Whether no other member could take the work over. */
-  isAlone(): boolean;
-  /** The ids of the members that could. */
-  rivals?(): string[];
-  /** Whether giving up now would abort a job. */
-  hasRunningJobs?(): boolean;
+  /** Asked after each failure beyond the limit. Without it, the work stays. */
+  judge?(): Move;
+  /** Called repeatedly while a call that ignores its abort keeps the next one from starting. */
+  keepAway?(): void;
   /** For failures, it waits until no job is running. */
   giveUp(why: 'failures' | 'stalled'): void;
   /** Called at each change; the work is working at first. */
@@ -94,7 +93,6 @@ export interface Task {
 
 export interface PollTask extends Pick<Task, 'name' | 'report' | 'recovered'> {
   pass(leadership: Leadership): unknown;
-  isAlone?(): boolean;
 }
 
 /** The core's calls for polls. */

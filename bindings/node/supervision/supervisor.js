@@ -7,7 +7,6 @@
 const { refusal } = require('../common/arguments.js');
 const { WRITE } = require('./current.js');
 const { InterrexError } = require('../common/error.js');
-const { Handovers } = require('./handovers.js');
 const { isEnding, isInterruption } = require('./interruption.js');
 const { Scope } = require('../election/leadership.js');
 const { asNumber } = require('../common/settings.js');
@@ -27,7 +26,6 @@ const { SlowFailures } = require('./slow-failures.js');
  * @property {Set<() => void>} waiters - told of each change of state
  * @property {boolean} hasSucceeded
  * @property {boolean} [isLong] - a poll's pass has lasted `resetAfter`
- * @property {number} [holdFor] - how long a hung pass keeps a leadership that has come back
  * @property {NodeJS.Timeout} [deadline] - for progress, or for the return of a stalled call
  * @property {NodeJS.Timeout[]} [recovery] - they end the record of earlier failures
  */
@@ -86,8 +84,6 @@ class Supervisor {
   #resigned = null;
   /** @type {Leadership | null} The last one that was to end once no job is running. */
   #deferred = null;
-  /** @type {Handovers | undefined} Since the work last showed that it works. */
-  #handovers;
   /** @type {Error | undefined} Made once, because its stack would cost more than the rest of a pass. */
   #passOver;
 
@@ -127,7 +123,7 @@ class Supervisor {
   /** The running call has done real work, so its next failure is the first. */
   forgetFailures() {
     if (this.#call?.state !== 'running') return;
-    this.#worked();
+    this.#slowFailures?.recovered();
     if (this.#delay > 0) this.#recovered(this.#call.leadership);
   }
 
@@ -176,7 +172,7 @@ class Supervisor {
       await this.#task.call(own, onProgress);
       call.hasSucceeded = call.state === 'running';
       if (call.hasSucceeded) this.#recovered(leadership);
-      if (call.hasSucceeded && !isEnding(leadership)) this.#worked();
+      if (call.hasSucceeded && !isEnding(leadership)) this.#slowFailures?.recovered();
       if (call.hasSucceeded) this.#task.observe?.('done');
       if (call.hasSucceeded && !isEnding(own)) this.#task.returnedEarly?.();
     } catch (error) {
@@ -227,8 +223,7 @@ class Supervisor {
 
   /** Waits for a call that was aborted, or that belongs to an earlier leadership. @param {Call} call @param {Leadership} leadership */
   async #outlast(call, leadership) {
-    const { patience, progressTimeout, drainLimit, isOverdueFailure, interval } = this.#policy;
-    const { holdFor = 0 } = call;
+    const { patience, progressTimeout, drainLimit, isOverdueFailure } = this.#policy;
     for (let waited = patience; ; waited += patience) {
       /** @type {() => void} */
       let wake = () => {};
@@ -240,7 +235,10 @@ class Supervisor {
       call.waiters.delete(wake);
       this.#clock.clearTimeout(timer);
       if (!isLate || call !== this.#call || isEnding(leadership)) return;
-      if (call.leadership === leadership) continue;
+      if (call.leadership === leadership) {
+        if (call.state === 'abandoned') this.#task.keepAway?.();
+        continue;
+      }
       this.#isBlocked = true;
       this.#update();
       const story =
@@ -251,10 +249,7 @@ class Supervisor {
       if (waited === patience) this.#report({ kind: 'overdue', error, leadership });
       if (!progressTimeout) continue;
       const isHung = call.state === 'abandoned' || waited >= Math.min(progressTimeout, drainLimit);
-      if (!isHung || waited < holdFor || this.#task.isAlone()) continue;
-      // A pass may hang everywhere, as behind a database's lock, and each move interrupts the other leader work.
-      if (interval) call.holdFor = Math.min(2 * Math.max(holdFor, patience), progressTimeout);
-      this.#task.giveUp('stalled');
+      if (isHung) this.#task.keepAway?.();
     }
   }
 
@@ -270,12 +265,12 @@ class Supervisor {
     if (this.#policy.interval) {
       // A pass that adds the same job and then fails, again and again, makes progress each time.
       if (!call.isLong) return;
-      this.#worked();
+      this.#slowFailures?.recovered();
       this.#recovered(call.leadership);
       return;
     }
     this.#fruitless = 0;
-    this.#worked();
+    this.#slowFailures?.recovered();
     this.#stopFailing();
     this.#awaitRecovery(call);
   }
@@ -327,35 +322,18 @@ class Supervisor {
     }
     const attempt = ++this.#failures;
     const isTooMany = attempt >= resignAfter || this.#slowFailures?.areTooMany();
-    // A bad row fails a poll everywhere, and an idle subscription that its server closes looks like slow failures.
-    const isSpaced = interval !== undefined || attempt < resignAfter;
-    const next = isTooMany ? this.#afterTooMany(leadership, isSpaced) : 'restart';
+    const next = isTooMany ? this.#afterTooMany(leadership) : 'restart';
     this.#report({ kind, error, leadership, failure: { attempt, delay, next } });
     if (next === 'resign') this.#resigned = leadership;
     // The work is restarted meanwhile. A job that runs often might be running at each failure.
     else if (next === 'defer' && this.#deferred !== leadership) this.#deferred = leadership;
     else return;
-    if (isSpaced) (this.#handovers ??= new Handovers(this.#clock)).note(this.#rivals());
     this.#task.giveUp('failures');
   }
 
-  /** @param {Leadership} leadership @param {boolean} isSpaced */
-  #afterTooMany(leadership, isSpaced) {
-    if (this.#deferred === leadership) return 'defer';
-    // A lone member would be re-elected at once, and would have interrupted its other leader work for nothing.
-    if (this.#task.isAlone()) return 'stay';
-    if (isSpaced && this.#handovers?.isDue(this.#rivals()) === false) return 'keep';
-    return this.#task.hasRunningJobs?.() ? 'defer' : 'resign';
-  }
-
-  #rivals() {
-    return this.#task.rivals?.() ?? [];
-  }
-
-  /** The work has succeeded or made progress, which says more than that a call has lasted. */
-  #worked() {
-    this.#slowFailures?.recovered();
-    this.#handovers = undefined;
+  /** @param {Leadership} leadership */
+  #afterTooMany(leadership) {
+    return this.#deferred === leadership ? 'defer' : (this.#task.judge?.() ?? 'stay');
   }
 
   /** @param {Call} call */

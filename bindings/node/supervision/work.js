@@ -9,9 +9,9 @@ const { isInsideJob } = require('../jobs/once.js');
 const { DEFAULTS, Supervisor } = require('./supervisor.js');
 
 /** @import { ErrorHook } from './error-hook.js' */
-/** @import { JobRecord, Leadership, Member } from '../index.js' */
+/** @import { JobRecord, Leadership } from '../index.js' */
 /** @import { Leaderships } from '../election/leaderships.js' */
-/** @import { Policy, Task } from './supervisor-types.js' */
+/** @import { Move, Policy, Task } from './supervisor-types.js' */
 /**
  * @typedef {object} Handle
  * @property {() => void} workEnd
@@ -20,16 +20,18 @@ const { DEFAULTS, Supervisor } = require('./supervisor.js');
  * @property {() => void} resign
  * @property {() => void} resignAfterJobs
  * @property {() => boolean} hasRunningJobs
+ * @property {(isHung: boolean) => number} judgeFailure
  * @property {() => boolean} isLeader
  * @property {(name: string, hasWork: boolean) => void} workDeclare
  * @property {(name: string, isFailing: boolean) => void} workFailing
  * @property {(queue: string, outcome: number, count: number) => void} countAdds
- * @property {() => Member[]} members
- * @property {() => { id: string | null }} status
  */
 
 /** The property of an election that holds its Work. @interrex/nestjs uses it too. */
 const WORK = Symbol.for('interrex.work');
+
+/** @type {Move[]} As irx_move numbers them. */
+const MOVES = ['resign', 'defer', 'stay', 'keep'];
 
 class Work {
   #handle;
@@ -110,14 +112,14 @@ class Work {
     return this.#handle.hasRunningJobs();
   }
 
-  /** The ids of the other candidates. */
-  rivals() {
-    const { id } = this.#handle.status();
-    return this.#handle.members().flatMap((it) => (it.candidate && it.id !== id ? [it.id] : []));
+  /** Reports work that has failed too often, or that ignores its abort. */
+  judge(isHung = false) {
+    return MOVES[this.#handle.judgeFailure(isHung)];
   }
 
-  isAlone() {
-    return this.rivals().length === 0;
+  /** Likewise, and says whether the leadership moves for that, now or later. */
+  movesForFailure(isHung = false) {
+    return ['resign', 'defer'].includes(this.judge(isHung));
   }
 
   /**
@@ -133,11 +135,15 @@ class Work {
       { ...DEFAULTS, drainLimit: this.#drainLimit, ...policy },
       {
         hold: (leadership) => this.hold(leadership),
-        isAlone: () => this.isAlone(),
-        rivals: () => this.rivals(),
-        hasRunningJobs: () => this.hasRunningJobs(),
-        // A call that hangs in a job of its own would wait for itself.
-        giveUp: (why) => this.resign({ afterJobs: why === 'failures' || !isInsideJob(latest) }),
+        judge: () => this.judge(),
+        giveUp: (why) => {
+          // A call that hangs in a job of its own would wait for itself.
+          if (why === 'failures' || this.movesForFailure(true))
+            this.resign({ afterJobs: why === 'failures' || !isInsideJob(latest) });
+        },
+        keepAway: () => {
+          if (this.movesForFailure()) this.resign({ afterJobs: true });
+        },
         // On an election, noteWorking only reports, and the core counts its causes.
         noteFailing: task.noteWorking && ((isFailing) => task.noteWorking?.(!isFailing)),
         ...task,

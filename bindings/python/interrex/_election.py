@@ -95,7 +95,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadPolls, ThreadLocks, QueueFencin
     label : str, optional
         This member's display name; ``host:pid`` by default.
     meta : Json, optional
-        This member's metadata, visible to all members; at most 4096 bytes of JSON.
+        This member's metadata, visible to all members; at most 3072 bytes of JSON.
     candidate : bool, default True
         False: observe only, never lead.
     hidden : bool, default False

@@ -16,11 +16,10 @@ from typing import Any, TypeVar
 from interrex._common.background import LOGGER
 from interrex._common.wrappers import name_of
 from interrex._errors import InterrexError
-from interrex._interrex import now
 from interrex._member.work import Declared, Work
 from interrex._membership import Membership
 from interrex._supervision.supervised import Scope, election_policy
-from interrex._supervision.supervisor import Policy, Supervisor
+from interrex._supervision.supervisor import Move, Policy, Supervisor
 from interrex._supervision.tasks import TaskHost, supervise
 from interrex._types import Token
 from interrex.aio import Election, Leadership
@@ -37,9 +36,7 @@ Lifespan = Callable[[App], contextlib.AbstractAsyncContextManager[Any]]
 Job = Callable[[Leadership], Awaitable[object]]
 
 _RETRY_AFTER_S = 1
-_POLICY = Policy(
-    restart_delay=0.25, max_restart_delay=10.0, reset_after=60.0, resign_after=1, resigns_alone=True
-)
+_POLICY = Policy(restart_delay=0.25, max_restart_delay=10.0, reset_after=60.0, resign_after=1)
 
 
 def lifespan(
@@ -60,9 +57,9 @@ def lifespan(
         Not started yet.
     job : coroutine function, optional
         ``job(leadership)`` is awaited each time this worker is elected, and cancelled when its
-        leadership is over. If it raises, the error is logged and counted, and the worker resigns.
-        If it is elected again, the job runs after a delay that grows from 0.25 s to 10 s.
-        While a scheduled job is running, the worker restarts ``job`` instead of resigning.
+        leadership is over. If it raises, the error is logged and counted, and the worker hands
+        over. While it cannot, or has just done so, it restarts ``job`` after a delay that grows
+        from 0.25 s to 10 s.
         If it returns, that is logged, and it is done until the next election.
     within : lifespan, optional
         The application's own lifespan. It wraps this one, so the job can use what it sets up.
@@ -81,12 +78,10 @@ def lifespan(
             within(app) if within else contextlib.nullcontext() as state,
         ):
             starting = asyncio.create_task(_start(election, membership))
-            closing = asyncio.Event()
-            working = asyncio.create_task(_work(election, job, policy, starting, closing))
+            working = asyncio.create_task(_work(election, job, policy, starting))
             try:
                 yield state
             finally:
-                closing.set()
                 starting.cancel()
                 await membership.retire()
                 await asyncio.wait([starting, working])
@@ -155,11 +150,8 @@ async def _start(election: Election, membership: Membership) -> None:
 
 class _JobScope(Scope):
     def log_failure(self, error: InterrexError, delay: float | None) -> None:
-        # Each failure ends the leadership and its count, so only the back-off shows a third one.
-        if delay is not None and delay >= 4 * _POLICY.restart_delay:
-            self.note_working(False)
-            self.note_working(True)
-        if error.__cause__ is None or self._wait.life.handle.has_running_jobs():
+        is_error = error.__cause__ is not None
+        if not is_error or (delay is not None and self.judge(is_hung=False) is not Move.NOW):
             super().log_failure(error, delay)
         else:
             text = "%s failed; the next leader will retry"
@@ -179,7 +171,6 @@ async def _work(
     job: Job | None,
     policy: Policy,
     starting: asyncio.Task[None],
-    closing: asyncio.Event,
 ) -> None:
     """Do the job once in each leadership, until the election is stopped."""
     if job is None:
@@ -203,9 +194,5 @@ async def _work(
             while await host.elected():
                 if await supervise(supervisor, host):
                     await host.pause(None)
-                # A lone worker is elected again at once, and would otherwise fail in a tight loop.
-                if (delay := supervisor.resume_at - now()) > 0:
-                    with contextlib.suppress(TimeoutError):
-                        await asyncio.wait_for(closing.wait(), delay)
     except Exception as error:  # the election refused, as it does for an observer
         LOGGER.error("%s: this worker cannot run the job: %s", election.name, error)

@@ -20,8 +20,7 @@ struct irx__jobs {
     _Atomic bool asks_once;    /* see irx__tick_facts */
     _Atomic bool has_deadline; /* see irx__jobs_ask_once */
     pthread_mutex_t lock;
-    irx__ticks *ticks;       /* under the lock */
-    uint64_t resigning_term; /* likewise: it is given up once it has no run; 0: none */
+    irx__ticks *ticks; /* under the lock */
     /* Likewise: how long the ledger is followed after a request. 0: none was made; INT64_MAX: for ever. */
     int64_t follow_ms;
     bool is_outdated;    /* likewise: it was not followed for a while, so it is not shown */

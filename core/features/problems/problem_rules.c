@@ -134,15 +134,18 @@ void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const
         irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
                           IRX__REMEDY(place, "members"),
                           "The leader lacks the supervised work \"%s\" of %s, so nobody runs it. "
-                          "Give all candidates the same work, or different programs different "
-                          "election names. The command lists the members.",
+                          "That instance's log says why it cannot take over. Give each program its "
+                          "own election name, or all candidates the same work. The command lists "
+                          "the members.",
                           name, label);
         break;
     case IRX__NOTE_CONFLICT:
         irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
                           IRX__REMEDY(place, "jobs"),
-                          "The candidates schedule different jobs, so some cannot run. Give all "
-                          "candidates the same jobs. The command names those that differ.");
+                          "The candidates schedule different jobs, so some cannot run. Their logs "
+                          "say why they cannot take turns. Give each program its own election "
+                          "name, or all candidates the same work. The command names the jobs that "
+                          "differ.");
         break;
     case IRX__NOTE_LOSS:
         irx__problems_add(list, IRX__PROBLEM_STORE_LOST_DATA, name, note->since_ms,

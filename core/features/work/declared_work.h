@@ -1,13 +1,17 @@
-/* The supervised work that an application has declared. ticks/missing_work.h has the rules. */
+/* The supervised work that an application has declared. core/placement has the rules. */
 #ifndef IRX_RUNTIME_DECLARED_WORK_H
 #define IRX_RUNTIME_DECLARED_WORK_H
 
 #include "features/work/row_notes.h"
 #include "interrex.h"
-#include "ticks/missing_work.h"
+#include "placement/missing_work.h"
 
-/* Any thread. Sets *error while the leader lacks work of this member. */
-void irx__declared_work_conflict(irx_election *election, irx_error *error);
+/* Under the election's lock, for as long as the results are used. The name may be empty. */
+irx__work_set irx__declared_work_own(const irx_election *election);
+const char *irx__declared_work_name(const irx_election *election, uint32_t digest);
+/* On the loop thread, before this feature's step: whether a standby's row is to show its present work, and the
+ * term of the leader that it asks for the leadership, or 0. */
+void irx__declared_work_show(irx_election *election, bool shows_work, uint64_t requested_term);
 /* On the loop thread, or under the election's lock: what the leader's row lists. */
 irx__work_list irx__declared_work_of_leader(const irx_election *election);
 /* Under the election's lock: the notes that belong in this member's row. */

@@ -17,6 +17,14 @@ typedef struct irx__occurrence {
     const char *schedule;
 } irx__occurrence;
 
+/* ---- schedules.c: what the text of a schedule says ------------------------------------------- */
+
+/* Jitter appends " +N ms" to a schedule, and N depends on the job's name. Returns N, or 0 without
+ * jitter, and sets *length to that of the text before it. */
+int64_t irx__schedule_offset(const char *schedule, size_t *length);
+/* Equal for schedules that differ at most in their jitter. */
+uint32_t irx__schedule_digest(const char *schedule);
+
 /* ---- record.c: what a record says ------------------------------------------------------------ */
 
 /* Is this tick a time, and not a counter? */

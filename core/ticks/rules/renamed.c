@@ -5,27 +5,7 @@
  * with this leadership, as it would have after a later deploy. */
 #include "ticks/rules/rules.h"
 
-#include <stdlib.h>
 #include <string.h>
-
-enum { OFFSET_DIGITS_MAX = 15 };
-
-/* Jitter appends " +N ms" to a schedule, and N depends on the job's name. Returns N, or 0 without
- * jitter, and sets *length to that of the text before it. */
-static int64_t split_offset(const char *schedule, size_t *length)
-{
-    const char *plus = strrchr(schedule, '+');
-    *length = strlen(schedule);
-    if (!plus || plus == schedule || plus[-1] != ' ' || IRX__LEFT_OUT(TICK_RENAMED_JITTER)) {
-        return 0;
-    }
-    const size_t digits = strspn(plus + 1, "0123456789");
-    if (digits == 0 || digits > OFFSET_DIGITS_MAX || strcmp(plus + 1 + digits, " ms") != 0) {
-        return 0;
-    }
-    *length = (size_t)(plus - 1 - schedule);
-    return strtoll(plus + 1, NULL, 10);
-}
 
 /* With `leader_term`, a job that this leader has counts too, since it may yet run the tick. */
 static bool runs_as(const irx__occurrence *due, bool retries, const irx__job *former,
@@ -38,8 +18,8 @@ static bool runs_as(const irx__occurrence *due, bool retries, const irx__job *fo
     }
     size_t length;
     size_t former_length;
-    const int64_t tick = due->tick - split_offset(due->schedule, &length);
-    const int64_t former_tick = record->tick - split_offset(record->schedule, &former_length);
+    const int64_t tick = due->tick - irx__schedule_offset(due->schedule, &length);
+    const int64_t former_tick = record->tick - irx__schedule_offset(record->schedule, &former_length);
     const bool is_alike =
         length == former_length && memcmp(due->schedule, record->schedule, length) == 0;
     const bool has_ended = record->outcome == IRX_JOB_DONE || record->outcome == IRX_JOB_FAILED;

@@ -30,6 +30,9 @@ static irx__verdict judge_start(irx__ticks *ticks, irx__run *run, irx_error *why
         awaits_term(ticks, run->call.job) || irx__backlog_waits(ticks, run)) {
         return IRX__WAIT;
     }
+    if (irx__move_holds_back(ticks, run)) {
+        return irx__mark_judge_pending(ticks, run);
+    }
     switch (irx__overlap_judge(ticks, run, why)) {
     case IRX__OVERLAP_PENDING: return irx__mark_judge_pending(ticks, run);
     case IRX__OVERLAP_OCCUPIED:

@@ -94,6 +94,7 @@ void irx__job_set_scheduled(irx__ticks *ticks, irx__job *job, const char *schedu
 {
     job->is_scheduled = ticks->schedules = true;
     job->is_declared = job->is_declared || schedule;
+    job->schedule_digest = schedule ? irx__schedule_digest(schedule) : job->schedule_digest;
     ticks->declares = ticks->declares || schedule;
 }
 

@@ -62,6 +62,7 @@ struct irx__job {
     void *lock;               /* the request for its lock; null: none */
     bool is_scheduled;        /* this member has asked for it */
     bool is_declared;         /* with a schedule, so it will ask again until it withdraws the job */
+    uint32_t schedule_digest; /* of the last one that it named */
     uint64_t skip_term;       /* in which a skip was reported since its last start; 0: none */
     int slow_runs; /* in a row that outlasted the period; it stays at IRX__LAGGING_RUNS, which was reported */
     bool has_skipped;       /* any skip was reported */
@@ -178,6 +179,7 @@ struct irx__ticks {
     int64_t schedules_since_ms;    /* by the wall clock */
     bool sees_drain;               /* irx__drain_is_on, at the last advance */
     bool has_stranded;
+    uint64_t outlasting_ticket; /* of the run for which others were held back in vain; 0: none */
     bool has_standby_marks;
     int64_t unmarks_until_ms;
     bool reads_leader;       /* in this step */

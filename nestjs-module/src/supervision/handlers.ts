@@ -41,8 +41,6 @@ export class Handlers {
   private readonly handlers = new Map<HandledEvent, Handler[]>();
   private leadership: Leadership | null = null;
   readonly failures: Failures;
-  /** Whether no other member could lead. */
-  isAlone = (): boolean => ofElection(this.election).work.isAlone();
 
   constructor(
     private readonly election: Election,
@@ -73,26 +71,18 @@ export class Handlers {
     const { where, call } = handler;
     const { work } = ofElection(this.election);
     work.declare(where);
-    const supervisor = work.supervisor(policyOf(options), {
+    // The core spaces the handovers, and a long delay would keep the work from a member that has recovered.
+    const policy = { ...policyOf(options), keepsDelay: false };
+    const supervisor = work.supervisor(policy, {
       name: where,
       call: work.callOf(call),
       report: (problem) => {
         work.onError(problem.error, 'leader', nameIn(where));
         this.failures.report(handler, where, problem);
-        // With a low resignAfter, no leadership sees a third failure, and only the back-off shows it.
-        const { next, delay = 0 } = problem.failure ?? {};
-        if (
-          next === 'resign' &&
-          delay >= Math.min(4 * options.restartDelay, options.maxRestartDelay)
-        ) {
-          work.noteWorking(nameIn(where), false);
-          work.noteWorking(nameIn(where), true);
-        }
       },
       recovered: () => this.failures.clear(handler),
       returnedEarly: () => this.logger.warn(`${where} ${earlyReturn('leadership')}`),
       noteWorking: (isWorking) => work.noteWorking(nameIn(where), isWorking),
-      isAlone: () => this.isAlone(),
     });
     this.add('elected', { where, call: (it) => supervisor.supervise(it as Leadership) });
   }
@@ -112,7 +102,6 @@ export class Handlers {
       pass: call,
       report: (problem) => this.failures.report(handler, where, problem),
       recovered: () => this.failures.clear(handler),
-      isAlone: () => this.isAlone(),
     });
   }
 

@@ -65,7 +65,10 @@ function errorOf(kind, leadership) {
   return kind === 'reason' ? leadership.draining.reason : new InterrexError('refused', kind);
 }
 
-async function play({ policy: overrides, alone = false, jobRuns = false, elections = 1, calls }) {
+async function play(
+  { policy: overrides, verdict = 'resign', elections = 1, calls },
+  keptAway = [],
+) {
   const limits = Object.entries({ ...table.defaults, ...overrides });
   const policy = { ...DEFAULTS, ...Object.fromEntries(limits.filter(([, ms]) => ms !== null)) };
   const seen = { reports: [], delays: [], starts: [], working: [], failing: [], giveUps: [] };
@@ -109,8 +112,8 @@ async function play({ policy: overrides, alone = false, jobRuns = false, electio
     name: 'the work',
     call: Work.prototype.callOf(handler),
     hold: () => (holds++, () => holds--),
-    isAlone: () => alone,
-    hasRunningJobs: () => jobRuns,
+    judge: () => verdict,
+    keepAway: () => keptAway.push(clock.now),
     giveUp: (why) => seen.giveUps.push(why),
     ...(!policy.interval && {
       noteWorking: (isWorking) => seen.working.push(isWorking),
@@ -144,13 +147,9 @@ for (const scenario of table.cases) {
   });
 }
 
-it('a pass that hangs passes on ever more slowly a leadership that comes back', async () => {
-  const handovers = async (terms) => {
-    const steps = terms.flatMap((ms) => ['lose', 'elect', `pass ${ms}`]);
-    const calls = [['pass 15000', ...steps, 'lose']];
-    const { giveUps } = await play({ policy: { interval: 150, progressTimeout: 10_000 }, calls });
-    return giveUps.length - 1;
-  };
-  assert.equal(await handovers([1500, 1500, 1500]), 1);
-  assert.equal(await handovers([1500, 2500, 4500, 8500, 10_500, 10_500]), 6);
+it('a pass that hangs is reported each second of a leadership that comes back', async () => {
+  const keptAway = [];
+  const calls = [['pass 15500', 'lose', 'elect', 'pass 2500', 'lose']];
+  await play({ policy: { interval: 150, progressTimeout: 10_000 }, calls }, keptAway);
+  assert.deepEqual(keptAway, [16_500, 17_500]);
 });

@@ -11,7 +11,7 @@ from interrex import InterrexError, LeadershipLost, NotLeaderError, Token
 from interrex._supervision import supervisor as _supervisor
 from interrex._supervision import tasks as _supervise_aio
 from interrex._supervision import threads as _supervise
-from interrex._supervision.supervisor import Policy, Supervisor
+from interrex._supervision.supervisor import Move, Policy, Supervisor
 from interrex.fence import FencedError
 
 TABLE = json.loads((ROOT / "tests/supervisor/cases.json").read_text())
@@ -26,6 +26,7 @@ TIMES = {
     "workingAfter": "working_after",
 }
 COUNTS = {"resignAfter": "resign_after", "failingAfter": "failing_after"}
+VERDICTS = ["resign", "defer", "stay", "keep"]
 ERRORS = {
     "error": TypeError,
     "abort": asyncio.CancelledError,
@@ -51,8 +52,7 @@ class Script:
         }
         self.now, self.timers = 0.0, {}
         self.elections = case.get("elections", 1)
-        self.alone = case.get("alone", False)
-        self.job_runs = case.get("jobRuns", False)
+        self.verdict = Move(VERDICTS.index(case.get("verdict", "resign")))
         self.ending, self.awaited, self.aborted = False, True, False
         self.mistakes = []  # the supervisor would take an AssertionError for the handler's
 
@@ -107,14 +107,8 @@ class Script:
     def is_awaited(self):
         return self.awaited
 
-    def has_running_jobs(self):
-        return self.job_runs
-
-    def rivals(self):
-        return set()
-
-    def is_alone(self):
-        return self.alone
+    def judge(self):
+        return self.verdict
 
     def abort(self):
         self.aborted = True
@@ -186,19 +180,13 @@ async def test_in_a_task(case, monkeypatch):
             await _supervise_aio.supervise(script.supervisor, script)
 
 
-def test_a_pass_that_hangs_passes_on_ever_more_slowly_a_leadership_that_comes_back(monkeypatch):
+def test_a_pass_that_hangs_keeps_being_reported(monkeypatch):
     script = Script({"policy": {"interval": 150, "progressTimeout": 10_000}, "calls": []})
     monkeypatch.setattr(_supervisor, "now", lambda: script.now)
-    script.keep_away = lambda: setattr(script, "awaited", False)
+    kept_away = []
+    script.keep_away = lambda: kept_away.append(script.now)
     script.takes_leadership()
     script.supervisor.begin()
-    script.let_pass(15)
+    script.let_pass(15.6)
     assert script.seen["giveUps"] == ["stalled"]
-    script.ending, held = True, []
-    for _ in range(6):
-        script.let_pass(1)
-        script.awaited, elected_at = True, script.now
-        while script.awaited:
-            script.let_pass(0.125)
-        held.append(int(script.now - elected_at))
-    assert held == [0, 2, 4, 8, 10, 10]
+    assert kept_away == [15.25, 15.5]

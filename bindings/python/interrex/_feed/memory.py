@@ -6,9 +6,9 @@ That shows when Redis has lost writes; a feed never resumes from it.
 from __future__ import annotations
 
 import contextlib
-import json
 from typing import Any
 
+from interrex._common.json_values import encode
 from interrex._errors import InterrexError
 from interrex._feed.position import to_json
 from interrex._feed.state import position_in
@@ -16,7 +16,7 @@ from interrex._feed.store import Mark
 from interrex._member.tasks import Tasks
 from interrex._types import Json
 
-_OWN_META_MAX = 1500  # the application's metadata stays beside ours, unless both might not fit
+_META_MAX = 3072  # as IRX_OWN_META_MAX
 
 
 def _read(value: Json) -> Mark | None:
@@ -96,12 +96,14 @@ class Memory:
         mark = self.mark if self.mark and self.mark.position else None
         if not mark and not self._answers:
             return
-        fits = len(json.dumps([self._meta, self._answers])) <= _OWN_META_MAX
         ours = {"key": self._key, "mark": _written(mark), "answers": self._answers}
-        meta = {**(self._meta if fits else {}), "interrexFeed": ours}
+        # The application's own metadata gives way first, and then the mark, which is shared later.
+        choices: list[Json] = [{**self._meta, "interrexFeed": ours}, {"interrexFeed": ours}]
+        whole = next((it for it in choices if len(encode("meta", it)) <= _META_MAX), None)
+        meta = whole or {"interrexFeed": {**ours, "mark": None}}
         with contextlib.suppress(InterrexError):
             self._wait.ask(self._wait.life.conversation.set_meta(meta))
-            self._is_shared = mark is not None
+            self._is_shared = mark is not None and whole is not None
 
     def _keep(self, mark: Mark, term: int, *, is_own: bool) -> None:
         self.mark, self._term, self._is_own = mark, term, is_own

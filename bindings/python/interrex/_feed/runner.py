@@ -327,7 +327,7 @@ class Runner:
     def _give_up(self, silence: Exception) -> None:
         """Let another instance try to reach the queue."""
         host, trouble = self._host, self._trouble_of(silence)
-        if host and self._plan.policy.resign_after and not (host.is_ending() or host.is_alone()):
+        if host and self._plan.policy.resign_after and not host.is_ending() and host.judge().is_due:
             self.report.note_error(trouble, needs_progress=False)
             host.give_up("failures")
             self._warn_of_failure(", and moves to another instance", trouble, silence)

@@ -19,7 +19,7 @@ from interrex._member.life import Life
 from interrex._member.process import Waiting
 from interrex._member.work import CurrentWork, Work
 from interrex._supervision.supervised import ElectionHost, Scope
-from interrex._supervision.supervisor import Cause, Run, Supervisor
+from interrex._supervision.supervisor import Cause, Move, Run, Supervisor
 from interrex._types import Key
 
 if TYPE_CHECKING:
@@ -72,8 +72,9 @@ class _KeyScope(Scope):
             "STATE",
         )
 
-    def resign(self, *, after_jobs: bool = False) -> None:
-        """Do nothing: one key never moves its partition."""
+    def judge(self, *, is_hung: bool) -> Move:
+        """One key never moves its partition."""
+        return Move.NO_RIVAL
 
 
 class _KeySupervisor(Supervisor):

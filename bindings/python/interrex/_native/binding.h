@@ -65,6 +65,7 @@ bool irx__py_is_handle(PyObject *object);
     _(once_aborted, irx__py_once_aborted, METH_VARARGS)                                            \
     _(once_end, irx__py_once_end, METH_VARARGS)                                                    \
     _(has_running_jobs, irx__py_has_running_jobs, METH_NOARGS)                                     \
+    _(judge_failure, irx__py_judge_failure, METH_O)                                                \
     _(work_declare, irx__py_work_declare, METH_VARARGS)                                            \
     _(work_failing, irx__py_work_failing, METH_VARARGS)                                            \
     _(poll_declare, irx__py_poll_declare, METH_VARARGS)                                            \

@@ -36,7 +36,8 @@ PyObject *irx__py_set_meta(PyObject *object, PyObject *meta)
     char text[IRX_ERROR_TEXT_MAX];
     int code = irx_election_set_meta(election, data, (size_t)length, &ticket);
     return irx__py_ticket_or(
-        code, ticket, size_text(code, "a meta", (size_t)length, IRX_META_MAX, text, sizeof text));
+        code, ticket,
+        size_text(code, "a meta", (size_t)length, IRX_OWN_META_MAX, text, sizeof text));
 }
 
 /* 'leader', 'followers', 'all' or 32 hexadecimal digits. */

@@ -14,8 +14,7 @@ PyObject *irx__py_set_priority(PyObject *object, PyObject *args)
     }
     uint64_t ticket = 0;
     const int code = irx_election_set_priority(election, priority, &ticket);
-    const char *text = "the meta is too large: a priority needs 32 of its 4096 bytes";
-    return irx__py_ticket_or(code, ticket, code == IRX_ETOOLARGE ? text : NULL);
+    return irx__py_ticket_or(code, ticket, NULL);
 }
 
 PyObject *irx__py_set_eligible(PyObject *object, PyObject *flag)

@@ -136,6 +136,12 @@ PyObject *irx__py_has_running_jobs(PyObject *object, PyObject *unused)
     return PyBool_FromLong(irx_election_has_running_jobs(((irx__py_handle *)object)->election));
 }
 
+PyObject *irx__py_judge_failure(PyObject *object, PyObject *is_hung)
+{
+    irx_election *election = ((irx__py_handle *)object)->election;
+    return PyLong_FromLong(irx_election_judge_failure(election, Py_IsTrue(is_hung)));
+}
+
 /* On a closed or forked election, the work itself reports that. */
 PyObject *irx__py_work_declare(PyObject *object, PyObject *arguments)
 {

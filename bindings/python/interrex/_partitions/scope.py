@@ -7,6 +7,7 @@ from interrex._errors import InterrexError
 from interrex._member.base import BaseElection
 from interrex._partitions.group import Group
 from interrex._supervision.supervised import Scope
+from interrex._supervision.supervisor import Move
 
 
 class PartitionScope(Scope):
@@ -38,5 +39,6 @@ class PartitionScope(Scope):
                 self._index,
             )
 
-    def resign(self, *, after_jobs: bool = False) -> None:
-        """Do nothing: the group moves the partition once another member can take it."""
+    def judge(self, *, is_hung: bool) -> Move:
+        """The group moves the partition once another member can take it."""
+        return Move.NO_RIVAL

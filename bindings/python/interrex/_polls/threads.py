@@ -96,8 +96,8 @@ class ThreadPolls(BaseElection):
         max_restart_delay : float or timedelta, optional
             Where that doubling ends; 10 s by default, or ``restart_delay`` if that is longer.
         resign_after : int or None, default 5
-            The member hands over after this many failures in a row, if another can lead and no job
-            is running, ever more rarely while no pass succeeds on it. None: never.
+            The member hands over after this many failures in a row, between two jobs, if another
+            has its work. It does so at most once a minute, whichever work fails. None: never.
             Two failures suffice once they have taken this many times 30 s without progress.
         reset_after : float or timedelta, default 60
             A pass that still makes progress after this long resets the count of failures.

@@ -10,7 +10,7 @@ from interrex._errors import ElectionTimeout, InterrexError
 from interrex._member.life import Life
 from interrex._member.process import Waiting
 from interrex._member.work import Work, chain, give_up
-from interrex._supervision.supervisor import Cause, Policy, Run
+from interrex._supervision.supervisor import Cause, Move, Policy, Run
 from interrex._types import Event, FailedWork, Token, WorkKind
 
 W = TypeVar("W", bound=Waiting)
@@ -49,6 +49,9 @@ class Scope:
     def note_early_return(self) -> None:
         """Do nothing: an election's work may be done before its leadership is."""
 
+    def judge(self, *, is_hung: bool) -> Move:
+        return Move(self._wait.life.handle.judge_failure(is_hung))
+
     def resign(self, *, after_jobs: bool = False) -> None:
         give_up(self._wait.life, after_jobs=after_jobs)
 
@@ -85,15 +88,8 @@ class ElectionHost(Generic[W]):
     def is_awaited(self) -> bool:
         return self._wait.life.handle.leads() not in (None, self.token)
 
-    def rivals(self) -> set[str]:
-        members = self._wait.life.conversation.members()
-        return {member.id for member in members if member.candidate and not member.is_self}
-
-    def is_alone(self) -> bool:
-        return not self.rivals()
-
-    def has_running_jobs(self) -> bool:
-        return self._wait.life.handle.has_running_jobs()
+    def judge(self) -> Move:
+        return self.scope.judge(is_hung=False)
 
     def report_error(self, error: BaseException, delay: float | None) -> None:
         self._wait.life.status()  # raises if it is closed, which is not the handler's fault
@@ -124,13 +120,14 @@ class ElectionHost(Generic[W]):
         if cause == "stalled":
             LOGGER.error("%s has not returned after its abort; giving the work up", self.scope.what)
             self._work.release()  # it has had its time to drain
-            self._resign()
+            if self.scope.judge(is_hung=True).is_due:
+                self._resign()
         else:
             self.scope.resign(after_jobs=True)
 
     def keep_away(self) -> None:
         self._work.release()
-        if self._wait.life.handle.leads() and not self.is_alone():
+        if self._wait.life.handle.leads() and self.judge().is_due:
             self._resign()
 
     def abandon(self, error: BaseException) -> None:

@@ -7,6 +7,7 @@ makes the calls. tests/supervisor/cases.json specifies it for all languages.
 
 from __future__ import annotations
 
+import enum
 import sys
 import threading
 from collections.abc import Callable
@@ -16,7 +17,6 @@ from typing import Literal, Protocol
 from interrex._common import option_values
 from interrex._errors import InterrexError
 from interrex._interrex import now
-from interrex._supervision.handovers import Handover
 from interrex._supervision.slow_failures import Reporter, SlowFailures
 
 Cause = Literal["failures", "stalled"]
@@ -25,6 +25,19 @@ _POLL_S = 0.25  # while a call that should have returned is still running
 _WATCH_S = 1.0  # while a poll's pass runs, since no host tells it of a new leadership
 _LONGEST_TIMER_S = 3600.0  # platforms limit the length of one wait
 _LOSSES = ("LOST", "NOT_LEADER", "FENCED")
+
+
+class Move(enum.IntEnum):
+    """What the core makes of too many failures, as irx_move."""
+
+    NOW = 0
+    AFTER_JOBS = 1
+    NO_RIVAL = 2
+    TOO_SOON = 3
+
+    @property
+    def is_due(self) -> bool:
+        return self in (Move.NOW, Move.AFTER_JOBS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,16 +49,14 @@ class Policy:
     reset_after: float = 30.0  # a call of this length resets the delay
     restarts_errors: bool = True  # False: they are raised to the application, and stalls are not
     resign_after: int | None = None  # errors in a row
-    resigns_alone: bool = False
     progress_timeout: float | None = None
     drain_limit: float = 5.0
     patience: float = 0.0  # how long a new leadership waits quietly for the previous one's call
     working_after: float = 5.0
     failing_after: int = 3
     moves_on_failure: bool = True  # to another member
-    # Makes it a poll: the handler is called again this long after each call, and its failures move
-    # the leadership ever more rarely. Progress then ends the count of failures only in a call that
-    # has lasted `reset_after`.
+    # Makes it a poll: the handler is called again this long after each call. Progress then ends
+    # the count of failures only in a call that has lasted `reset_after`.
     interval: float | None = None
 
     def __post_init__(self) -> None:
@@ -73,14 +84,8 @@ class Host(Reporter, Protocol):
     def is_awaited(self) -> bool:
         """Whether a newer leadership waits for that call to return."""
 
-    def is_alone(self) -> bool:
-        """Whether no other member could take the work."""
-
-    def rivals(self) -> set[str]:
-        """Return the ids of the members that could."""
-
-    def has_running_jobs(self) -> bool:
-        """Whether giving up now would abort a job."""
+    def judge(self) -> Move:
+        """Report a failure beyond the limit, and return what follows."""
 
     def abort(self) -> None:
         """Interrupt the running call."""
@@ -103,13 +108,12 @@ class Host(Reporter, Protocol):
 class Run:
     """One call of a handler."""
 
-    __slots__ = ("began_at", "hold_for", "progressed_at", "revoked", "stalled_at", "supervisor")
+    __slots__ = ("began_at", "progressed_at", "revoked", "stalled_at", "supervisor")
 
     def __init__(self, supervisor: Supervisor) -> None:
         self.supervisor: Supervisor | None = supervisor  # until the call has ended
         self.began_at = self.progressed_at = now()
         self.stalled_at: float | None = None
-        self.hold_for = 0.0  # how long a hung pass keeps a leadership that has come back
         self.revoked: str | None = None  # why its host has ended the call's leadership
 
     @property
@@ -142,7 +146,6 @@ class Supervisor:
         "_cancel_timer",
         "_delay",
         "_failures",
-        "_handover",
         "_host",
         "_is_deferred",
         "_is_failing",
@@ -169,7 +172,6 @@ class Supervisor:
         self._cancel_timer: Callable[[], None] | None = None
         self._awaited_since: float | None = None
         self._failures = 0  # in a row
-        self._handover: Handover | None = None  # since the work last showed that it works
         self._is_deferred = False  # this leadership ends once no job is running
         self._is_failing = False
         self._is_working = True  # as the host was last told
@@ -209,7 +211,7 @@ class Supervisor:
                 self.forget_failures()
                 return self.policy.interval
             if not was_told_to_end:
-                self._worked()
+                self._slow_failures.recovered()
             if not was_told_to_end or now() - run.began_at >= self.policy.reset_after:
                 self._delay = 0.0
             return None
@@ -235,7 +237,7 @@ class Supervisor:
                     if run.progressed_at - run.began_at >= self.policy.reset_after:
                         self.forget_failures()
                     return
-                self._worked()
+                self._slow_failures.recovered()
                 self._failures, self._is_failing = 0, False
                 self._tell_working()
 
@@ -247,19 +249,11 @@ class Supervisor:
         """Note that the running call has done real work, so that its next failure is the first."""
         with self._lock:
             self._failures, self._delay = 0, 0.0
-            self._worked()
+            self._slow_failures.recovered()
 
     def is_giving_up(self) -> bool:
         """Whether the failures so far move the work."""
-        policy, host = self.policy, self._host
-        if (limit := policy.resign_after) is None:
-            return False
-        if self._failures < limit and not self._slow_failures.are_too_many(limit):
-            return False
-        last = self._handover
-        if last and self._is_spaced() and not last.allows(now(), host.rivals()):
-            return False
-        return policy.resigns_alone or not host.is_alone()
+        return self._has_failed_too_often() and self._host.judge().is_due
 
     def check(self) -> None:
         """Act on the deadlines of the running call. A host that sees a new leadership calls too."""
@@ -268,7 +262,7 @@ class Supervisor:
             if run is None:
                 return
             if self.is_hung:
-                self._keep_away(run)
+                self._host.keep_away()
             elif run.stalled_at is not None:
                 if now() >= run.stalled_at + self.policy.time_to_return:
                     self._hang()
@@ -289,10 +283,11 @@ class Supervisor:
         self._run = self._awaited_since = None
         self.is_hung = False
 
-    def _worked(self) -> None:
-        """Note a success or progress, which says more than that a call has lasted."""
-        self._slow_failures.recovered()
-        self._handover = None
+    def _has_failed_too_often(self) -> bool:
+        limit = self.policy.resign_after
+        if limit is None:
+            return False
+        return self._failures >= limit or self._slow_failures.are_too_many(limit)
 
     def _pause(self) -> float:
         return max(self._delay, self.policy.interval or 0.0)
@@ -305,19 +300,14 @@ class Supervisor:
         return self._after_failure()
 
     def _after_failure(self) -> float | None:
-        if self._is_deferred or not self.is_giving_up():
+        if self._is_deferred or not self._has_failed_too_often():
             return self._pause()
-        if self._is_spaced():
-            following = self._handover.next if self._handover else Handover
-            self._handover = following(now(), self._host.rivals())
+        move = self._host.judge()
+        if move.is_due:
+            self._host.give_up("failures")
         # The work is restarted meanwhile. A job that runs often might be running at each failure.
-        self._is_deferred = self._host.has_running_jobs()
-        self._host.give_up("failures")
-        return self._pause() if self._is_deferred else None
-
-    def _is_spaced(self) -> bool:
-        """A bad row fails a poll everywhere, and an idle subscription can seem to fail slowly."""
-        return self.policy.interval is not None or self._failures < (self.policy.resign_after or 0)
+        self._is_deferred = move is Move.AFTER_JOBS
+        return None if move is Move.NOW else self._pause()
 
     def _stall(self, run: Run, timeout: float) -> None:
         run.stalled_at = now()
@@ -345,18 +335,6 @@ class Supervisor:
             self._host.report_overdue()
             self._hang()
             self._host.keep_away()
-
-    def _keep_away(self, run: Run) -> None:
-        """Move a poll ever more slowly, since it may hang everywhere, and moves interrupt work."""
-        if self.policy.interval and self._host.is_awaited():
-            if self._awaited_since is None:
-                self._awaited_since = now()
-            if now() < self._awaited_since + run.hold_for:
-                return
-        elif self.policy.interval and self._awaited_since is not None:
-            self._awaited_since = None
-            run.hold_for = min(2 * max(run.hold_for, 1.0), self.policy.progress_timeout or 0.0)
-        self._host.keep_away()
 
     def _hang(self) -> None:
         self.is_hung = True

@@ -1,7 +1,6 @@
-/* Decides when a standby reports supervised work that its leader lacks. It reads no clock and does no
- * I/O. */
-#ifndef IRX_TICKS_MISSING_WORK_H
-#define IRX_TICKS_MISSING_WORK_H
+/* Decides when a standby can be sure that its leader lacks supervised work. */
+#ifndef IRX_PLACEMENT_MISSING_WORK_H
+#define IRX_PLACEMENT_MISSING_WORK_H
 
 #include "ledger/work_list.h"
 

@@ -1,5 +1,5 @@
-/* Confirms that a leader lacks work. Doubt must never become a report. */
-#include "ticks/missing_work.h"
+/* Confirms that a leader lacks work. Doubt must never become a takeover or a report. */
+#include "placement/missing_work.h"
 
 #include "engine/rules.h"
 

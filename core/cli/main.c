@@ -65,7 +65,8 @@ static int act(const cli_verb *verb, cli_arguments *arguments)
 {
     irx_error error;
     const bool needs_url = !(verb->bit & (CLI_PRINTS | CLI_SCHEMA));
-    if (needs_url && !irx__choose_url(arguments->given[CLI_URL], &error)) {
+    if (needs_url && (!irx__choose_url(arguments->given[CLI_URL], &error) ||
+                      irx__inherit_namespace(&arguments->options->settings, &error) != 0)) {
         cli_say_error(&error);
         return CLI_USAGE;
     }

@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-/* $INTERREX_URL does not count, so that a migration prints the same everywhere. */
+/* The environment does not count, so that a migration prints the same everywhere. */
 static bool read_schema(const cli_arguments *arguments, irx_url *url)
 {
     const irx_medium_class *class;

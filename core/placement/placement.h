@@ -76,6 +76,13 @@ typedef struct irx__request_state {
     int64_t asks_at_ms;
 } irx__request_state;
 
+/* Supervised work that one leader after another has lacked. */
+typedef struct irx__lack_state {
+    int64_t since_ms;  /* 0: there is none */
+    int64_t vacant_ms; /* since when nobody leads; 0: somebody does */
+    irx__work_difference difference;
+} irx__lack_state;
+
 /* This member's handovers for failed work. */
 typedef struct irx__failure_state {
     uint64_t term;       /* the last that it gave up; 0: none */
@@ -91,6 +98,7 @@ typedef struct irx__failure_state {
 /* All zero at first. */
 typedef struct irx__placement {
     irx__missing_work missing;
+    irx__lack_state lack;
     irx__request_state request;
     irx_id asked; /* the leader that this member has replaced for its work, or is about to */
     irx__failure_state failures;

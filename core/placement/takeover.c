@@ -4,6 +4,8 @@
  * Anything else is a conflict, because the leadership would move back and forth, or strand the other's work. */
 #include "placement/rules.h"
 
+enum { LASTING_MS = 30000, VACANT_MS = 5000 };
+
 typedef struct verdict {
     bool takes_over;
     bool takes_turn;
@@ -57,6 +59,24 @@ static bool must_list(const irx__placement_facts *facts, const irx__work_list *l
     const irx__work_list listed = irx__work_list_of(row, facts->metas);
     return irx__work_list_has_status(&listed, IRX__WORK_IS_CURRENT) &&
            irx__work_compare(&facts->work, &listed).other_lacks && IRX__RULE(PLACEMENT_RELISTS);
+}
+
+/* Others that take turns may each lead too briefly for a confirmation. */
+static bool has_lacked_for_long(irx__lack_state *lack, const irx__placement_facts *facts,
+                                irx__placement_plan *plan)
+{
+    lack->vacant_ms = facts->term > 0 ? 0 : lack->vacant_ms > 0 ? lack->vacant_ms : facts->now_ms;
+    if (lack->since_ms > 0 && lack->vacant_ms > 0 &&
+        irx__placement_awaits(plan, facts, lack->vacant_ms + VACANT_MS)) {
+        plan->difference = lack->difference;
+    } else if (plan->difference.other_lacks) {
+        lack->since_ms = lack->since_ms > 0 ? lack->since_ms : facts->now_ms;
+        lack->difference = plan->difference;
+    } else {
+        *lack = (irx__lack_state){};
+    }
+    return lack->since_ms > 0 && IRX__RULE(PLACEMENT_LASTING) &&
+           !irx__placement_awaits(plan, facts, lack->since_ms + LASTING_MS);
 }
 
 static void compare_work(irx__placement *placement, const irx__placement_facts *facts,
@@ -159,7 +179,11 @@ static void ask(irx__request_state *request, const irx__placement_facts *facts, 
     const irx__job_findings *found = facts->jobs;
     const bool for_work = work.takes_over && found->is_compared;
     time_request(request, facts, !work.takes_over && found->leader_runs && !found->is_urgent, plan);
-    plan->requests = jobs.takes_over || jobs.takes_turn || for_work;
+    /* A standby that has all jobs goes first, because that ends the turns. */
+    const int64_t turn_ms = request->since_ms + facts->patience_ms / 4;
+    const bool for_turn = jobs.takes_turn && !(IRX__RULE(PLACEMENT_TURN_LAST) &&
+                                               irx__placement_awaits(plan, facts, turn_ms));
+    plan->requests = jobs.takes_over || for_turn || for_work;
     plan->takes_turn = jobs.takes_turn;
     plan->lists_work |= plan->requests;
     plan->notifies = plan->requests && is_request_stored(facts) && IRX__RULE(PLACEMENT_NOTIFIES) &&
@@ -192,6 +216,10 @@ void irx__placement_stand_by(irx__placement *placement, const irx__placement_fac
         leader && placement->missing.is_confirmed ? judge_work(facts, leader, plan) : (verdict){};
     plan->job_conflict = jobs.conflict;
     plan->work_conflict = work.conflict;
+    if (has_lacked_for_long(&placement->lack, facts, plan) && !placement->missing.is_confirmed) {
+        plan->work_conflict =
+            plan->difference.other_has_more ? IRX__CONFLICT_WORK : IRX__CONFLICT_JOBS;
+    }
     if (jobs.takes_over || jobs.takes_turn || work.takes_over) {
         placement->asked = facts->leader;
         ask(&placement->request, facts, jobs, work, plan);

@@ -54,6 +54,10 @@ static int configure(irx_election *e, const char *url, const irx_options *option
     if (failed) {
         return failed;
     }
+    failed = irx__inherit_namespace(&e->settings, error);
+    if (failed) {
+        return failed;
+    }
     failed = irx__options_check_url(&e->settings, e->url, error);
     if (failed) {
         return failed;

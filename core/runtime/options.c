@@ -73,6 +73,20 @@ const char *irx__choose_url(const char *given, irx_error *error)
     return NULL;
 }
 
+/* An empty value is more likely a template's gap than a wish to join the default namespace. */
+int irx__inherit_namespace(irx__settings *settings, irx_error *error)
+{
+    const char *name = irx__environment_get("INTERREX_NAMESPACE");
+    if (settings->has_namespace || !name) {
+        return 0;
+    }
+    if (irx__setting_value(name).length == 0) {
+        return irx__error_set(error, IRX_ECONFIG,
+                              "INTERREX_NAMESPACE is set but empty: give it a value, or unset it");
+    }
+    return irx__option_apply(settings, "namespace", name, error);
+}
+
 /* `takeover` and the quorum protocol each choose how a leader is replaced, for short leases. */
 irx__profile irx__profile_of(const irx__settings *settings, const irx_medium_class *medium)
 {

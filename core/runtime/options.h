@@ -92,6 +92,8 @@ irx__pace irx__pace_of(const irx__settings *settings, const irx_medium_class *me
 /* The URL that was given, or else $INTERREX_URL. Null, with *error, if there is neither. */
 const char *irx__choose_url(const char *given, irx_error *error);
 
+/* Takes the namespace from $INTERREX_NAMESPACE, unless one was given. */
+int irx__inherit_namespace(irx__settings *settings, irx_error *error);
 /* Refuses a URL whose key prefix seems to keep elections apart, unless a namespace does that. */
 int irx__options_check_url(const irx__settings *settings, const irx_url *url, irx_error *error);
 

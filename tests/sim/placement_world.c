@@ -214,7 +214,7 @@ static irx__job_findings compare_jobs(member *m)
     const unsigned own = m->program.jobs & ~leader()->program.jobs;
     const unsigned leaders = leader()->program.jobs & ~m->program.jobs;
     /* An older standby asks a little sooner. */
-    const int64_t patience_ms = PATIENCE_MS + (m - w.members) / 2 * STEP_MS;
+    const int64_t patience_ms = PATIENCE_MS + (m - w.members < 2 ? 0 : 2 * STEP_MS);
     for (int i = 0; i < JOBS; i++) {
         const int64_t due_ms = w.jobs[i].due_ms;
         const int64_t since_ms = due_ms > w.elected_ms ? due_ms : w.elected_ms;

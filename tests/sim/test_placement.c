@@ -109,15 +109,38 @@ static void three_programs_take_turns_without_losing_a_run(void **state)
     assert_true(count_moves() == w.moves[FOR_REQUEST] && w.interruptions[FOR_REQUEST] == 0);
 }
 
+static void a_member_with_all_jobs_ends_the_turns(void **state)
+{
+    (void)state;
+    BEGIN({.jobs = A}, {.jobs = B}, {.jobs = A | B});
+    schedule(0, SECONDS(20), STEP_MS);
+    schedule(1, SECONDS(30), STEP_MS);
+    run_for(MINUTES(5));
+    assert_true(w.leader == 2 && count_moves() == 1);
+}
+
 static void frequent_jobs_do_not_starve_a_third(void **state)
 {
     (void)state;
     BEGIN({.jobs = A}, {.jobs = B}, {.jobs = C});
-    schedule(0, 750, STEP_MS);
-    schedule(1, 1000, STEP_MS);
+    schedule(0, 250, STEP_MS);
+    schedule(1, 500, STEP_MS);
     schedule(2, SECONDS(30), STEP_MS);
     run_for(MINUTES(10));
     assert_true(w.jobs[2].misses == 0 && w.jobs[2].runs >= 19);
+}
+
+static void work_that_only_brief_leaders_lack_is_reported(void **state)
+{
+    (void)state;
+    BEGIN({.jobs = A}, {.jobs = B}, {.work = A});
+    schedule(0, 750, STEP_MS);
+    schedule(1, 1000, STEP_MS);
+    run_for(SECONDS(40));
+    for (int i = 0; i < 400; i++) {
+        run_for(STEP_MS);
+        assert_int_equal(w.members[2].plan.work_conflict, IRX__CONFLICT_JOBS);
+    }
 }
 
 static void a_frozen_member_s_request_costs_one_move(void **state)
@@ -148,6 +171,18 @@ static void work_that_fails_everywhere_moves_once_a_minute_for_each_member(void 
     assert_in_range(in_first_hour, 30, 60);
     run_for(MINUTES(60));
     assert_in_range(count_moves() - in_first_hour, 3, 12);
+}
+
+/* Otherwise the standby would take the quiet for a recovery, and hand the work straight back. */
+static void a_standby_s_wait_grows_too(void **state)
+{
+    (void)state;
+    BEGIN({.work = A}, {.work = A});
+    set_broken(A);
+    run_for(MINUTES(60));
+    for (const member *m = w.members; m < w.members + 2; m++) {
+        assert_in_range(m->rules.failures.since_ms, 1, MINUTES(1));
+    }
 }
 
 static int64_t time_to_resume(int recovered)
@@ -197,8 +232,9 @@ static void failed_work_moves_only_to_a_member_that_has_all_work(void **state)
     run_for(MINUTES(5));
     assert_int_equal(count_moves(), 0);
     w.members[3].program.work = A | B;
+    w.members[3].is_poked = true;
     run_for(SECONDS(45));
-    assert_true(w.leader == 3 && count_moves() == 1);
+    assert_true(w.leader == 3 && w.moves[FOR_FAILURE] == 1 && count_moves() == 1);
 }
 
 static void a_member_that_joins_is_tried_at_once(void **state)
@@ -214,8 +250,11 @@ static void a_member_that_joins_is_tried_at_once(void **state)
 static void a_leadership_that_comes_back_by_an_exit_moves_on_at_once(void **state)
 {
     (void)state;
-    BEGIN({.work = A, .broken = A}, {.work = A}, {.work = A});
+    BEGIN({.work = A}, {.work = A}, {.work = A});
     run_for(SECONDS(20));
+    w.members[0].program.broken = A;
+    run_for(SECONDS(10));
+    assert_int_equal(w.leader, 1);
     stop(1);
     run_for(SECONDS(5));
     assert_int_equal(w.leader, 2);
@@ -390,9 +429,12 @@ int main(void)
         cmocka_unit_test(a_member_that_took_over_for_a_job_is_not_preempted_back),
         cmocka_unit_test(a_takeover_comes_between_two_runs_of_a_lagging_job),
         cmocka_unit_test(three_programs_take_turns_without_losing_a_run),
+        cmocka_unit_test(a_member_with_all_jobs_ends_the_turns),
         cmocka_unit_test(frequent_jobs_do_not_starve_a_third),
+        cmocka_unit_test(work_that_only_brief_leaders_lack_is_reported),
         cmocka_unit_test(a_frozen_member_s_request_costs_one_move),
         cmocka_unit_test(work_that_fails_everywhere_moves_once_a_minute_for_each_member),
+        cmocka_unit_test(a_standby_s_wait_grows_too),
         cmocka_unit_test(a_standby_that_recovers_has_the_work_within_two_minutes),
         cmocka_unit_test(the_wait_is_short_again_once_the_work_has_run),
         cmocka_unit_test(failed_work_moves_only_to_a_member_that_has_all_work),

@@ -36,7 +36,7 @@ const { OFFER_JOBS, offerJobs, runNow } = require('../jobs/run-now.js');
 const { GRACE_EXTENSION } = require('../jobs/schedule/lateness.js');
 const { asBoolean } = require('../common/settings.js');
 const { MAY_CREATE } = require('../queue/postgres-database.js');
-const { NAMESPACE } = require('../queue/register.js');
+const { NAMESPACE, PRIVATE_SCHEME } = require('../queue/register.js');
 const { fencedView } = require('../queue/view.js');
 const { Pulse } = require('./pulse.js');
 const { releaseAtExit, begins, over } = require('./process.js');
@@ -108,6 +108,7 @@ class Election extends NotingEmitter {
     this.#pulse = within?.pulse ?? new Pulse(stallLimitMs);
     this.#name = name;
     this[NAMESPACE] = shaped.namespace;
+    this[PRIVATE_SCHEME] = shaped.privateScheme;
     this.#mayLead = mayLead;
     this.#conversation = new Conversation(this.#handle, meta, this.#requests);
     this.#jobs = new Jobs(this.#handle, this.#requests, this.#leaderships, this, onError);

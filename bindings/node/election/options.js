@@ -82,16 +82,32 @@ function metaOf({ meta = null }) {
   }
 }
 
+/** The core reads the variable too, but a queue's register is named here. */
+function asNamespace(given) {
+  if (given !== undefined) return asName(given);
+  const namespace = asName(process.env.INTERREX_NAMESPACE);
+  if (namespace !== '') return namespace;
+  throw configError(
+    'INTERREX_NAMESPACE is set but empty: give it a value, or unset it',
+    'namespace',
+  );
+}
+
 /**
- * The options as {url, pairs, meta, stallLimitMs, drainLimitMs, name, namespace, mayLead, onError, handlesSignals}: a URL or
- * null, the core's keys and values in turn, bytes, and what the binding itself goes by.
+ * The options as {url, pairs, meta, stallLimitMs, drainLimitMs, name, namespace, privateScheme, mayLead, onError,
+ * handlesSignals}: a URL or null, the core's keys and values in turn, bytes, and what the binding itself goes by.
  */
 function shape(given, moreOptions = []) {
   if (given === null || typeof given !== 'object' || Array.isArray(given)) {
     throw configError(`the options are ${shown(given)}: they must be an object, at least { name }`);
   }
   refuseUnknown(given, [...OPTIONS, ...moreOptions], '');
-  const options = converted(given, { ...READERS, tls: asTls, handleSignals: asBoolean });
+  const options = converted(given, {
+    ...READERS,
+    namespace: asNamespace,
+    tls: asTls,
+    handleSignals: asBoolean,
+  });
   const meta = metaOf(options);
   const pairs = meta.length > 0 ? ['meta', meta.toString()] : [];
   for (const { key, kind, option } of OWN_VALUES) {
@@ -122,6 +138,7 @@ function shape(given, moreOptions = []) {
     drainLimitMs,
     name,
     namespace,
+    privateScheme: /^(local|memory):/i.exec(place ?? '')?.[1].toLowerCase(),
     mayLead,
     onError,
     handlesSignals,

@@ -8,6 +8,7 @@ const { outsideWork } = require('../supervision/current.js');
 const { DEPENDENTS } = require('../election/dependents.js');
 const { InterrexError, configError, tell } = require('../common/error.js');
 const { failure } = require('../supervision/interruption.js');
+const { checkPrefix, registerSuffix } = require('../queue/register.js');
 const { shape } = require('../election/options.js');
 const { MAY_CREATE } = require('../queue/postgres-database.js');
 const { shown } = require('../common/values.js');
@@ -41,6 +42,9 @@ function callUnlessCollected(reference, method) {
   if (feed) method.call(feed);
 }
 
+/** That of Bull, or of BullMQ. @param {any} queue @returns {string} */
+const prefixOf = (queue) => queue.keyPrefix ?? queue.opts?.prefix ?? 'bull';
+
 class Feed {
   #parent;
   /** @type {Dependents} */
@@ -69,16 +73,20 @@ class Feed {
     this.#electionName = `${parent.toJSON().name}.feed.${name}`;
     const library = libraryOf(queue);
     const { checksWorkers } = settings;
+    const suffix = registerSuffix(parent);
     if (library === null) {
       const own = {
         maxWaiting: settings.maxWaiting,
         checksWorkers,
+        suffix,
         mayCreate: Reflect.get(parent, MAY_CREATE),
       };
       this.#store = new PostgresStore(queue, name, this.#electionName, own);
-    } else if (typeof library !== 'string')
-      this.#store = new RedisStore(queue, library, name, this.#electionName, checksWorkers);
-    else if (this.#dependents.isForTests) this.#store = new MockStore(queue, this.#electionName);
+    } else if (typeof library !== 'string') {
+      checkPrefix(prefixOf(queue), parent);
+      const own = { checksWorkers, suffix };
+      this.#store = new RedisStore(queue, library, name, this.#electionName, own);
+    } else if (this.#dependents.isForTests) this.#store = new MockStore(queue, this.#electionName);
     else throw configError(`${this.#title} cannot use its queue: ${library}`);
     const { isForTests, options: inherited } = this.#dependents;
     const [title, store] = [this.#title, this.#store];

@@ -73,13 +73,13 @@ class PostgresStore {
 
   /**
    * @param {any} queue @param {string} name @param {string} election
-   * @param {{ maxWaiting: number, checksWorkers: boolean, mayCreate: boolean }} settings
+   * @param {{ maxWaiting: number, checksWorkers: boolean, mayCreate: boolean, suffix?: string }} settings
    */
-  constructor(queue, name, election, { maxWaiting, checksWorkers, mayCreate }) {
+  constructor(queue, name, election, { maxWaiting, checksWorkers, mayCreate, suffix = '' }) {
     const { backend } = queue;
     const key = (this.key = `${backend.schema}:${queue.name}:feed:${encodeURIComponent(name)}`);
     // The terms of different elections cannot be compared, so each has its own register.
-    const register = `${key}:${encodeURIComponent(election)}`;
+    const register = `${key}:${encodeURIComponent(election)}${suffix}`;
     this.#common = { key, register, election, queue: queue.name, maxWaiting, checksWorkers };
     this.#database = new Database(directly(backend), mayCreate);
     const recording = overlay(backend, {

@@ -38,8 +38,11 @@ class RedisStore {
   /** @type {WeakMap<object, Map<string, string>>} The commands that are defined on each client, by their parts. */
   #commands = new WeakMap();
 
-  /** @param {any} queue @param {Library} library @param {string} name @param {string} election @param {boolean} checksWorkers */
-  constructor(queue, library, name, election, checksWorkers) {
+  /**
+   * @param {any} queue @param {Library} library @param {string} name @param {string} election
+   * @param {{ checksWorkers?: boolean, suffix?: string }} [settings] - `suffix` ends the register's name
+   */
+  constructor(queue, library, name, election, { checksWorkers = false, suffix = '' } = {}) {
     this.#checksWorkers = checksWorkers;
     this.#library = library;
     this.#election = election;
@@ -47,7 +50,7 @@ class RedisStore {
     this.key = queue.toKey(`interrex:feed:${encodeURIComponent(name)}:position`);
     this.#keys = [this.key, ...['wait', 'paused', 'prioritized'].map((it) => queue.toKey(it))];
     // The terms of different elections cannot be compared, so each has its own register.
-    this.#register = `${this.key}:fence:${encodeURIComponent(election)}`;
+    this.#register = `${this.key}:fence:${encodeURIComponent(election)}${suffix}`;
     // The prototype's, because the queue may be a view, whose own method is fenced.
     const recording = library.withClient(this.#recorder());
     this.#addBulk = Object.getPrototypeOf(queue).addBulk.bind(recording);

@@ -228,7 +228,7 @@ class Runner {
     const cause = failure('', error).message.slice(': '.length);
     if (hasCode(error, 'FENCED') && cause.includes(this.#plan.store.key)) {
       const advice =
-        "If this goes on, the election's store was restored or replaced. Once no instance uses the former store";
+        "If this goes on, the election's store was restored or replaced, or an instance with another store has run the feed. Once no instance uses the former store";
       return { cause, advice, remedy: remedies.unfence() };
     }
     const position = error?.feedPosition;

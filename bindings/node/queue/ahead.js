@@ -41,8 +41,9 @@ class Ahead {
 
   #tell(refusal) {
     const warning = new FencedError(
-      `${refusal.message}. The election has since confirmed this leader, so it must have lost the later terms: its ` +
-        `store was restored from a backup or replaced. Jobs are refused until ${this.#register} is deleted: delete it ` +
+      `${refusal.message}. The election has since confirmed this leader, so the later terms are not its own: its ` +
+        `store was restored from a backup or replaced, or an election of this name in another store, such as a ` +
+        `developer's, has added to the queue. Jobs are refused until ${this.#register} is deleted: delete it ` +
         'once no earlier leader is running',
       { cause: refusal },
     );

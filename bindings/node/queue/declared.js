@@ -1,14 +1,16 @@
 'use strict';
-// Declares an open fenced queue as work of its election, so that a standby reports a leader that has none. It keeps no
-// election alive.
+// Declares an open fenced queue as work of its election, so that a standby can take over from a leader that has none. It
+// keeps no election alive.
 
 const { clearInterval, setInterval } = require('node:timers'); // not the fake timers of an application's test
 const { outsideWork } = require('../supervision/current.js');
 const { WORK } = require('../supervision/work.js');
 
+/** On a partition's election: the election of its group. */
+const GROUP = Symbol.for('interrex.group');
 /** The core and Python know it by this name too. */
 const NAME = 'fenced queue';
-/** A queue on a shared connection emits nothing when it closes. A standby waits 5 s before it reports. */
+/** A queue on a shared connection emits nothing when it closes. A standby waits 5 s before it acts. */
 const POLL_MS = 1000;
 
 /** @type {WeakMap<object, Map<() => void, () => boolean>>} By election, and by what withdraws a declaration: whether its queue is closed. */
@@ -41,4 +43,4 @@ function declareWhileOpen(election, isClosed) {
   declared.set(election, queues.set(withdraw, isClosed));
 }
 
-module.exports = { NAME, declareWhileOpen };
+module.exports = { GROUP, NAME, declareWhileOpen };

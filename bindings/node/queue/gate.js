@@ -21,12 +21,11 @@ const { IS_UNUSED } = require('../election/life.js');
 const { shown } = require('../common/values.js');
 const { Ahead } = require('./ahead.js');
 const { withClusterAdvice } = require('./cluster.js');
-const { declareWhileOpen } = require('./declared.js');
+const { GROUP, declareWhileOpen } = require('./declared.js');
 const { isServerFault } = require('./faults.js');
 const { healthOf } = require('./health.js');
 const { Outcomes } = require('./outcomes.js');
-const { GROUP, watchPrefix } = require('./prefixes.js');
-const { NAMESPACE, registerNames } = require('./register.js');
+const { checkPrefix, registerNames } = require('./register.js');
 
 /** @import { Store } from './gate-types.js' */
 /** @import { Jobs } from './outcomes.js' */
@@ -79,7 +78,8 @@ class Gate {
     this.#ahead = new Ahead(election, store.client ? 'that key' : 'its row in interrex_fences');
     this.name = election.toJSON().name;
     this.prefix = store.prefix;
-    this.resource = registerNames(store, this.name, election[NAMESPACE]);
+    this.resource = registerNames(store, this.name, election);
+    if (store.client) checkPrefix(store.prefix, election);
     if (store.client) fences.key(this.resource()); // throws where there can be no register
   }
 
@@ -87,13 +87,11 @@ class Gate {
     return this.#election === election;
   }
 
-  /** Has this member warned if adds to the queue keep failing, or if the leader has no fenced queue or has them elsewhere. */
+  /** Has this member report adds to the queue that keep failing, and declares the queue as its work. */
   watch(queue) {
     this.#queue = queue;
     const election = this.#election;
-    const { prefix, client } = this.#store;
     const isClosed = () => Boolean(queue.closing);
-    if (client) watchPrefix(election, { prefix, client, isClosed });
     // A partition's owner fences its queue only once it owns the partition.
     if (!election[GROUP]) declareWhileOpen(election, isClosed);
   }

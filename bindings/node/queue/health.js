@@ -8,10 +8,9 @@ const { sameToken } = require('../election/leadership.js');
 const { outsideWork } = require('../supervision/current.js');
 const { failure } = require('../supervision/interruption.js');
 const { WORK } = require('../supervision/work.js');
-const { NAME } = require('./declared.js');
+const { GROUP, NAME } = require('./declared.js');
 const { FAILING_MS, FailingAdds } = require('./failing-adds.js');
 const { isPostgres } = require('./postgres.js');
-const { GROUP } = require('./prefixes.js');
 
 /** @import { Add } from './failing-adds.js' */
 

@@ -5,7 +5,7 @@ const { isNativeError } = require('node:util').types;
 const { hasCode } = require('../common/error.js');
 const { shown } = require('../common/values.js');
 const { WORK } = require('../supervision/work.js');
-const { GROUP } = require('./prefixes.js');
+const { GROUP } = require('./declared.js');
 
 /**
  * @typedef {object} Jobs Those of one adding call.

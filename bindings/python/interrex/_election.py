@@ -68,7 +68,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadPolls, ThreadLocks, QueueFencin
         The backend, such as ``"redis://host"``, ``"local:"`` or ``"memory:"``. Default:
         ``$INTERREX_URL``, which must then be set. None or ``""`` is a ConfigError.
     namespace : str, default "interrex"
-        Prefix of keys, channels and files.
+        Prefix of keys, channels and files. ``$INTERREX_NAMESPACE`` replaces the default.
     protocol : {"lease", "quorum"}, optional
         ``"lease"`` by default; ``"quorum"`` on Redis, etcd and in memory: a leader must keep
         hearing from at least half of the voters, itself included.

@@ -12,7 +12,7 @@ import contextlib
 import math
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal, NamedTuple, cast
 
 from interrex import aio
 from interrex._errors import ConfigError
@@ -35,6 +35,7 @@ from interrex._member.leadership import BaseLeadership
 from interrex._queue.fencing import commands_of, gate_of, key_of
 from interrex._queue.gate import LEADERSHIP
 from interrex._queue.postgres import is_postgres
+from interrex._queue.register import check_prefix, register_suffix
 from interrex._types import Token
 
 try:
@@ -152,7 +153,7 @@ def feed_queue(
     election._life.handle.check_saving()  # a feed publishes what it must remember
     own_name = f"{election.name}.feed.{name}"
     store: Store
-    checks = limit != math.inf
+    checks, suffix = limit != math.inf, register_suffix(election)
     is_queue = issubclass(type(queue), Queue)  # a mock with a spec passes isinstance()
     if is_queue and is_postgres(queue):
         store = PostgresStore(
@@ -162,9 +163,12 @@ def feed_queue(
             max_waiting=plan.max_waiting,
             checks_workers=checks,
             may_create=election._may_create,
+            suffix=suffix,
         )
     elif is_queue:
-        store = RedisStore(queue, commands_of(queue), name, own_name, checks_workers=checks)
+        check_prefix(cast("Any", queue).prefix, election)
+        commands = commands_of(queue)
+        store = RedisStore(queue, commands, name, own_name, checks_workers=checks, suffix=suffix)
     elif election._dependents.is_for_tests:
         store = MockStore(queue, own_name)
     else:

@@ -16,6 +16,7 @@ from typing import Any
 from interrex._calls.run_now import Offer, RunRequest
 from interrex._common import db_connections
 from interrex._common.borrowed import missing, require
+from interrex._common.option_values import inherited_namespace
 from interrex._election import Election, Leadership
 from interrex._errors import ConfigError, ElectionTimeout, InterrexError, NotLeaderError
 from interrex._jobs.once import Call
@@ -347,7 +348,7 @@ def _settings(app: Any) -> tuple[type, dict[str, Any]]:
     if "name" not in given:
         given["name"] = f"{app.main or 'celery'}-beat"
         prefix = (app.conf.broker_transport_options or {}).get("global_keyprefix")
-        if prefix and not given.get("namespace"):
+        if prefix and not (given.get("namespace") or inherited_namespace()):
             raise ConfigError(
                 f"global_keyprefix {prefix!r} does not apply to beat's election, so environments "
                 "that share its store would elect one beat between them, and the others would get "

@@ -19,7 +19,8 @@ static bool runs_as(const irx__occurrence *due, bool retries, const irx__job *fo
     size_t length;
     size_t former_length;
     const int64_t tick = due->tick - irx__schedule_offset(due->schedule, &length);
-    const int64_t former_tick = record->tick - irx__schedule_offset(record->schedule, &former_length);
+    const int64_t former_tick =
+        record->tick - irx__schedule_offset(record->schedule, &former_length);
     const bool is_alike =
         length == former_length && memcmp(due->schedule, record->schedule, length) == 0;
     const bool has_ended = record->outcome == IRX_JOB_DONE || record->outcome == IRX_JOB_FAILED;

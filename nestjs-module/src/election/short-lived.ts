@@ -1,28 +1,27 @@
 /**
- * Recognizes the tools that boot an application's root module for a short time, and keeps them from the servers' work. The REPL
- * is no candidate. A worker can be a command too, so that stays one. The option `candidate` replaces all that is decided here.
+ * Keeps a process that boots the application's root module for a short time from the servers' work. Nothing tells a script from
+ * a worker, so an application without a server has to say which it is. The REPL is no candidate, and a test is warned.
  */
 import { Logger } from '@nestjs/common';
 import type { ModulesContainer } from '@nestjs/core';
-import type { Election, ElectionOptions, Json } from 'interrex';
-import { asText, booleanOf } from '../common/settings.js';
+import type { ElectionOptions, Json } from 'interrex';
+import { microservices } from '../common/microservices.js';
+import { asText, booleanOf, configError } from '../common/settings.js';
 
-type Options = Pick<ElectionOptions<Json, string>, 'candidate' | 'hidden' | 'priority'> & {
+type Options = Pick<ElectionOptions<Json, string>, 'candidate' | 'hidden'> & {
   name: string;
   url?: unknown;
 };
 
-const BELOW_DEFAULT_PRIORITY = -1;
-const TEST = 'test';
-const REPL = 'REPL';
+type Tool = 'test' | 'REPL' | 'command';
 
-/** None of these tools has an API that says it is running. If a name changes, its process is an ordinary candidate. */
-function toolOf(modules: ModulesContainer): string | undefined {
+/** None of these tools has an API that says it is running. If a name changes, its process is an ordinary application. */
+function toolOf(modules: ModulesContainer): Tool | undefined {
   const logger = new Logger().localInstance?.constructor?.name;
-  if (logger === 'TestingLogger') return TEST;
-  if (logger === 'ReplLogger') return REPL;
+  if (logger === 'TestingLogger') return 'test';
+  if (logger === 'ReplLogger') return 'REPL';
   const isCommand = [...modules.values()].some(({ name }) => name === 'CommandRunnerModule');
-  return isCommand ? 'nest-commander command' : undefined;
+  return isCommand ? 'command' : undefined;
 }
 
 function isInMemory(options: Options): boolean {
@@ -36,41 +35,68 @@ function mayTakeWork(options: Options): boolean {
   return !isDeclared && !isInMemory(options);
 }
 
-export class ShortLived {
-  private readonly tool: string | undefined;
-  /** The elections and groups that the next warning names. */
-  private readonly names: string[] = [];
+/** Nest 10 and early releases of 11 do not show it, so there any application that has the package may be one. */
+async function mayBeMicroservice(modules: ModulesContainer): Promise<boolean> {
+  if (typeof modules.getRpcTargetRegistry !== 'function')
+    return microservices().then(Boolean, () => false);
+  let hasServer = false;
+  const targets = modules.getRpcTargetRegistry().subscribe(() => (hasServer = true));
+  targets.unsubscribe();
+  return hasServer;
+}
 
-  constructor(modules: ModulesContainer | undefined) {
+/** The value of INTERREX_CANDIDATE; undefined if it is unset or empty. */
+export const candidateVariable = (): boolean | undefined =>
+  booleanOf('INTERREX_CANDIDATE', asText(process.env.INTERREX_CANDIDATE) || undefined);
+
+export class ShortLived {
+  private readonly tool: Tool | undefined;
+  /** The elections and groups that have not said whether they are candidates, each with whether it has leader work. */
+  private readonly undeclared = new Map<string, () => boolean>();
+
+  constructor(private readonly modules: ModulesContainer | undefined) {
     this.tool = modules && toolOf(modules);
   }
 
   /** The options with which an election or a group is opened. */
-  adapt<Given extends Options>(options: Given): Given {
-    return this.tool === REPL && mayTakeWork(options) ? { ...options, candidate: false } : options;
+  adapt<Given extends Options>(options: Given, hasWork: () => boolean): Given {
+    const variable = candidateVariable();
+    // False wins over the option, because a script may boot a worker's module.
+    if (variable === false) return { ...options, candidate: false };
+    if (!mayTakeWork(options)) return options;
+    // A REPL is often opened in a worker's container, which has the variable.
+    if (this.tool === 'REPL') return { ...options, candidate: false };
+    if (variable) return { ...options, candidate: true };
+    this.undeclared.set(`'${options.name}'`, hasWork);
+    return options;
   }
 
-  /** @param election - absent for a group, which has no priorities */
-  opened(options: Options, election?: Election): void {
-    if (this.tool === undefined || this.tool === REPL || !mayTakeWork(options)) return;
-    this.names.push(`'${options.name}'`);
-    // A test may rely on the order in which its members are elected.
-    if (this.tool === TEST || options.priority !== undefined) return;
-    // It is refused if `meta` leaves no room for it, and the warning still applies.
-    election?.setPriority(BELOW_DEFAULT_PRIORITY).catch(() => {});
+  /** For an application without an HTTP adapter. */
+  async hasNoServer(): Promise<boolean> {
+    if (!this.modules || this.tool === 'test') return false;
+    return this.tool !== undefined || !(await mayBeMicroservice(this.modules));
   }
 
-  /** A process warning, because nest-commander and tests turn Nest's warnings off. */
+  /** For an application without a server. */
+  refuseUndeclared(): void {
+    const names = [...this.undeclared].filter(([, hasWork]) => hasWork()).map(([name]) => name);
+    if (names.length === 0) return;
+    throw configError(
+      `This application has no server, and has leader work in ${names.join(', ')}. If it is a script, which must not take that ` +
+        'work, run it with INTERREX_CANDIDATE=false. If it is a worker, run it with INTERREX_CANDIDATE=true. Each can also ' +
+        'pass the option candidate from its own entry point.',
+    );
+  }
+
+  /** A process warning, because tests turn Nest's warnings off. */
   warn(): void {
-    if (this.names.length === 0) return;
-    const remedy =
-      this.tool === TEST
-        ? 'Pass its builder to LeaderElectionTestingModule.override() with { leads: false }'
-        : 'Set candidate: false in this process';
+    if (this.tool !== 'test' || this.undeclared.size === 0) return;
     process.emitWarning(
-      `This ${this.tool} is a candidate in ${this.names.splice(0).join(', ')}, so it can take your servers' work and ` +
-        `abort it when it exits. ${remedy}, or set candidate: true if it is meant to do that work.`,
+      `This test is a candidate in ${[...this.undeclared.keys()].join(', ')}, so it can take your servers' work and abort it ` +
+        'when it exits. Pass its builder to LeaderElectionTestingModule.override() with { leads: false }, or set ' +
+        'candidate: true if it is meant to do that work.',
       { type: 'InterrexError', code: 'CONFIG' },
     );
+    this.undeclared.clear();
   }
 }

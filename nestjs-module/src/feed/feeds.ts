@@ -12,6 +12,7 @@ import {
   type FeedOptions,
   feedQueue as feedBullMq,
 } from 'interrex/bullmq';
+import { candidateVariable } from '../election/short-lived.js';
 import type { WorkFailure } from '../supervision/failures.js';
 import type { Method } from '../common/instance-state.js';
 import { areCopies, type Provider } from '../common/provider-copies.js';
@@ -52,6 +53,10 @@ export class Feeds {
     return [...this.entries.values()].map(({ feed }) => feed);
   }
 
+  hasAny(election: Election): boolean {
+    return this.entries.values().some((it) => it.election === election);
+  }
+
   add(source: Source, { queue: queueName, options }: FeedMethod): void {
     const { where, provider, election } = source;
     const { name } = options;
@@ -70,7 +75,8 @@ export class Feeds {
     // feedQueue awaits the source's result, which a wrapping decorator may also have made a promise.
     const read = (context: FeedContext) => this.read(name, context) as never;
     try {
-      const feed = feedQueue(queue, election, options, read);
+      const own = candidateVariable() === false ? { ...options, candidate: false } : options;
+      const feed = feedQueue(queue, election, own, read);
       this.entries.set(name, { ...source, feed, failures: 0 });
     } catch (cause) {
       const error = new InterrexError(`${where}: ${(cause as Error).message}`, 'CONFIG');

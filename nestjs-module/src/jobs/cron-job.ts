@@ -3,7 +3,13 @@
  * what the application does to a timer, logs, and runs the job where there is no ledger.
  */
 import { Logger } from '@nestjs/common';
-import type { Election, ScheduleOptions, JobRun, Overlap } from 'interrex';
+import {
+  type Election,
+  InterrexError,
+  type JobRun,
+  type Overlap,
+  type ScheduleOptions,
+} from 'interrex';
 import type { Calendar, JobPolicy, ScheduledJob, Thrown, Ticks } from 'interrex/internal';
 import {
   effectiveOverlap,
@@ -21,6 +27,7 @@ import { LOG_CONTEXT, TIMER_MAX_MS } from '../common/constants.js';
 import { applyJitter } from './cron-jitter.js';
 import { type JobFunction, Runs } from './cron-runs.js';
 import type { JobTable } from './cron-table.js';
+import { ApplicationElection } from '../election/application-election.js';
 import { calendarOf, type CronJob, type CronTime, isRunning } from './cron-times.js';
 
 /** Only later versions of `cron` have these. */
@@ -139,12 +146,26 @@ export class LedgerJob implements ScheduledJob {
     return this.runs.unrecorded(call, Date.now());
   }
 
-  /** The method was called. Programs may call it on every instance, so a standby neither forwards nor rejects the call. */
+  /**
+   * The method was called. Programs may call it on every instance, so a standby neither forwards nor rejects the call. A script
+   * would take that for a success.
+   */
   runCalled(call: JobFunction, isBooted: boolean): Promise<{ value: unknown } | null> {
     if (!isBooted && !ofElection(this.election).isStarted) {
       this.runAfterBoot(call);
       return Promise.resolve(null);
     }
+    if (this.election instanceof ApplicationElection && this.election.isOfScript) {
+      const name = shown(this.name);
+      const message =
+        `job ${name} did not run, because this process is no candidate. Have the leader run it with ` +
+        `LeaderElectionService.runNow(${name}), or move its body to a method without a decorator and call that`;
+      return Promise.reject(new InterrexError(message, 'NOT_LEADER'));
+    }
+    return this.runIfLeader(call);
+  }
+
+  private runIfLeader(call: JobFunction): Promise<{ value: unknown } | null> {
     if (!this.election.isLeader() && !this.hasWarnedOfCall) {
       this.hasWarnedOfCall = true;
       new Logger(LOG_CONTEXT).warn(
@@ -220,7 +241,7 @@ export class LedgerJob implements ScheduledJob {
       const isFollowing = election.leader !== null && election.leader.id !== election.id;
       if (!isFollowing && !election.isLeader()) return;
       election.off('elected', decide).off('leader', decide);
-      if (!this.isEnded) void this.logged(this.runCalled(call, true));
+      if (!this.isEnded) void this.logged(this.runIfLeader(call));
     };
     election.on('elected', decide).on('leader', decide);
   }

@@ -107,6 +107,15 @@ def inherited_url() -> str:
     return str(_trimmed(os.environ.get("INTERREX_URL", ""), is_name=False))
 
 
+def inherited_namespace() -> str | None:
+    """Return $INTERREX_NAMESPACE. The core reads it too, but a queue's register is named here."""
+    namespace = os.environ.get("INTERREX_NAMESPACE")
+    if namespace is not None and not _trimmed(namespace, is_name=True):
+        text = "INTERREX_NAMESPACE is set but empty: give it a value, or unset it"
+        raise ConfigError(text, "CONFIG")
+    return namespace
+
+
 def _trimmed(value: object, *, is_name: bool) -> object:
     with contextlib.suppress(TypeError, ValueError):  # no text: refused where it is checked
         return _interrex.trim(cast("str", value), is_name)

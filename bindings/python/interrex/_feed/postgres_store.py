@@ -56,6 +56,7 @@ class PostgresStore:
         max_waiting: float,
         checks_workers: bool,
         may_create: bool,
+        suffix: str = "",
     ) -> None:
         schema = queue.backend.schema
         self.key = f"{schema}:{queue.name}:feed:{encoded(name)}"
@@ -63,7 +64,7 @@ class PostgresStore:
         self._common = {
             "key": self.key,
             # The terms of different elections cannot be compared, so each has its own register.
-            "register": f"{self.key}:{encoded(election)}",
+            "register": f"{self.key}:{encoded(election)}{suffix}",
             "election": election,
             "queue": queue.name,
             "maxWaiting": int(max_waiting) if max_waiting < math.inf else None,

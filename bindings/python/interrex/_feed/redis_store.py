@@ -63,11 +63,12 @@ class RedisStore:
         election: str,
         *,
         checks_workers: bool = False,
+        suffix: str = "",
     ) -> None:
         self._checks_workers = checks_workers
         self.key: str = queue.toKey(f"interrex:feed:{encoded(name)}:position")
         self._keys = [self.key, *map(queue.toKey, ("wait", "paused", "prioritized"))]
-        self._register = f"{self.key}:fence:{encoded(election)}"
+        self._register = f"{self.key}:fence:{encoded(election)}{suffix}"
         self._election = election
         self._commands = commands
         self._connection = Connection(queue.backend.connection.conn)

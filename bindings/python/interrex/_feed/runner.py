@@ -338,8 +338,8 @@ class Runner:
         )
         if isinstance(error, FencedError) and self._store.key in cause:
             advice = (
-                "If this goes on, the election's store was restored or replaced. Once no instance "
-                "uses the former store"
+                "If this goes on, the election's store was restored or replaced, or an instance "
+                "with another store has run the feed. Once no instance uses the former store"
             )
             return Trouble(cause, "", advice, self._remedies.unfence())
         if (failed_at := getattr(error, "feed_position", None)) is None:

@@ -23,7 +23,7 @@ from interrex._member.base import BaseElection
 from interrex._member.leadership import BaseLeadership
 from interrex._queue.failing_adds import Producer
 from interrex._queue.health import health_of
-from interrex._queue.register import register_names
+from interrex._queue.register import check_prefix, register_names
 from interrex._types import Token
 
 Add = Callable[..., Awaitable[Any]]
@@ -74,10 +74,7 @@ _TOO_EARLY = (
 class Gate:
     def __init__(self, election: BaseElection, store: Store) -> None:
         self.name = election.name
-        self.resource = register_names(
-            store.prefix, election.name, election._namespace, is_redis=store.is_redis
-        )
-        self.before_add: Callable[[], None] = lambda: None
+        self.resource = register_names(store.prefix, election, is_redis=store.is_redis)
         self.producer: Producer | None = None  # none for a mock
         self.queue_name: str | None = None  # none for a flow producer
         self._election = weak_ref(election)
@@ -86,6 +83,7 @@ class Gate:
         self._warns = store.is_redis  # a transaction stops no other client of PostgreSQL
         self._turns: weakref.WeakValueDictionary[str, asyncio.Lock] = weakref.WeakValueDictionary()
         if store.is_redis:
+            check_prefix(store.prefix, election)
             fence.redis.key(self.resource(store.prefix))  # raises where there can be no register
 
     @property
@@ -101,7 +99,6 @@ class Gate:
 
     def token(self, expected: Token | None = None) -> Token:
         """Return this member's token, which has to be the expected one, or the author's."""
-        self.before_add()
         election = self.election
         author = Author(election._life, LEADERSHIP.get())
         token, expected, why = election.token, expected or author.token, author.abort

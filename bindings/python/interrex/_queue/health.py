@@ -76,10 +76,11 @@ class Health:
         def warn() -> None:
             if self.leads_by(token):
                 LOGGER.warning(
-                    "%s: %s. The election has since confirmed this leader, so it must have lost "
-                    "the later terms: its store was restored from a backup or replaced. Jobs are "
-                    "refused until that key, or on PostgreSQL its row in interrex_fences, is "
-                    "deleted: delete it once no earlier leader is running",
+                    "%s: %s. The election has since confirmed this leader, so the later terms are "
+                    "not its own: its store was restored from a backup or replaced, or an "
+                    "election of this name in another store, such as a developer's, has added to "
+                    "the queue. Jobs are refused until that key, or on PostgreSQL its row in "
+                    "interrex_fences, is deleted: delete it once no earlier leader is running",
                     self._name,
                     refusal,
                 )

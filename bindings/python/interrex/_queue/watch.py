@@ -1,9 +1,8 @@
-"""Has a member with an open fenced queue warned if the leader has none, or has them elsewhere."""
+"""Declares an open fenced queue as work of its election."""
 
 from __future__ import annotations
 
 import contextlib
-import functools
 import weakref
 from typing import Any
 
@@ -12,8 +11,6 @@ from interrex._member.base import BaseElection
 from interrex._member.life import Life
 from interrex._queue.fencing import Fenced, fenced
 from interrex._queue.health import WORK
-from interrex._queue.postgres import is_postgres
-from interrex._queue.prefixes import Prefixes, watch_prefix
 
 _WATCH = "_interrex_watch"
 
@@ -40,7 +37,6 @@ class Watch:
         self.is_closed = False
         self._queue = queue
         self._fenced: weakref.WeakKeyDictionary[BaseElection, Fenced] = weakref.WeakKeyDictionary()
-        self._watchers: weakref.WeakSet[Prefixes] = weakref.WeakSet()
         self._declared: weakref.WeakSet[Life] = weakref.WeakSet()
         weakref.finalize(queue, _withdraw, self._declared).atexit = False
         self._plain_close = queue.backend.close
@@ -51,10 +47,6 @@ class Watch:
             return known
         gate, _ = made = fenced(self._queue, election)
         gate.producer, gate.queue_name = self, getattr(self._queue, "name", None)
-        if not is_postgres(self._queue):
-            watcher, use = watch_prefix(election, self._queue)
-            self._watchers.add(watcher)
-            gate.before_add = functools.partial(watcher.before_add, use)
         # A partition's owner fences its queue only once it owns the partition.
         if election._life.group_election() is None and election._life not in self._declared:
             self._declared.add(election._life)
@@ -66,8 +58,6 @@ class Watch:
         for view in self.views:
             view.closing = True  # a flow producer then adds nothing
         _withdraw(self._declared)
-        for watcher in list(self._watchers):
-            await watcher.discard(self._queue)
         return await self._plain_close(*args, **options)
 
 

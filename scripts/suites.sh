@@ -98,7 +98,7 @@ suite_node() {
     computes node/install-browser scripts/bootstrap.sh chromium-headless-shell
     needs node/monitoring/50-status.test.js node/install-browser
     busy node/{package/25-test-runners,monitoring/50-status,compat/64-compat-raftq,feed/93-feed-sources,feed/94-feed-faults}.test.js
-    early node/install-{queues,browser} node/{election/{09-event-loop,10-exit},supervision/poll-operations}.test.js
+    early node/install-{queues,browser} node/{election/{09-event-loop,10-exit},supervision/{placement,poll-operations}}.test.js
     early node/monitoring/status-producer.test.js
 }
 
@@ -147,7 +147,7 @@ suite_docs() {
     busy docs/test_pages_nest.py
     needs docs/test_producer_guide.py docs/install-nest-12
     needs docs/test_managed_failover.py docs/install-nest-12
-    early docs/test_{blue_green,managed_failover,pages,pages_nest,producer_guide,production}.py
+    early docs/test_{blue_green,managed_failover,pages,pages_nest,placement,producer_guide,production}.py
 }
 
 pytest_folder() {

@@ -24,7 +24,9 @@ static inline bool irx__work_is_note(uint32_t word)
 enum {
     IRX__WORK_IS_CURRENT = 0x80, /* the list also holds while its member stands by */
     IRX__WORK_KEEPS_QUEUE = 1,   /* a queue was fenced outside the leader's own code */
-    IRX__WORK_REQUESTS = 2       /* its member asks for the leadership */
+    IRX__WORK_KEEPS_UNNAMED =
+        4, /* likewise for unnamed work, which a wait with a timeout declares only on success */
+    IRX__WORK_REQUESTS = 2 /* its member asks for the leadership */
 };
 
 typedef struct irx__work_list {
@@ -40,13 +42,17 @@ typedef struct irx__work_set {
     size_t count;
     bool has_queue;
     bool keeps_queue;
+    bool keeps_unnamed;
 } irx__work_set;
 
 typedef struct irx__work_difference {
     bool other_lacks;
     bool other_has_more;
-    bool is_certain; /* false if a summary differs in an unknown way; the two above are then true */
-    uint32_t lacking; /* the first that the other lacks */
+    bool other_may_have_more; /* it has unnamed work that this member may declare once it leads */
+    bool
+        is_certain; /* false if a summary differs in an unknown way; it then lacks work, and has more */
+    bool has_lone_queue; /* the other lists nothing but a queue, and this member has none */
+    uint32_t lacking;    /* the first that the other lacks */
 } irx__work_difference;
 
 /* `name` is empty for unnamed work. */

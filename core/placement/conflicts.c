@@ -16,8 +16,11 @@ static const char *remedy_for_jobs(irx__conflict conflict)
     case IRX__CONFLICT_UNANSWERED:
         return "The leader gives it no turn, as during a long run or on version 0.10. Give each "
                "program its own election name";
+    case IRX__CONFLICT_PREFERRED:
+        return "The leader has a higher priority and preempts, so they do not take turns. Give "
+               "each program its own election name";
     default:
-        return "Their supervised work differs too, so they cannot take turns. Give each program "
+        return "Taking turns would stop the other leader work of one of them. Give each program "
                "its own election name";
     }
 }

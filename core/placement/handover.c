@@ -55,8 +55,8 @@ static const irx_member *next_rival(const irx__placement_facts *facts, wanted wh
     const irx_member *own = irx__placement_row(facts, facts->self);
     const irx_member *first = nullptr;
     const irx_member *next = nullptr;
-    for (const irx_member *row = facts->members; row < facts->members + facts->member_count;
-         row++) {
+    for (size_t i = 0; i < facts->member_count; i++) {
+        const irx_member *row = &facts->members[i];
         if (!is_rival(row, facts, who)) {
             continue;
         }

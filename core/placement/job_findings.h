@@ -12,6 +12,7 @@ typedef struct irx__job_findings {
     bool leader_lacks; /* a job of this member that has been due */
     bool is_waiting;   /* a tick waits for this member to lead */
     bool is_urgent;    /* it can hardly wait for the leader's runs any longer */
+    bool leader_has_jobs;
     bool leader_runs;  /* some job */
     bool member_lacks; /* a job of the leader */
     bool may_lack;     /* perhaps, since a job without a schedule is unknown until its first tick */

@@ -4,7 +4,7 @@
  * Anything else is a conflict, because the leadership would move back and forth, or strand the other's work. */
 #include "placement/rules.h"
 
-enum { LASTING_MS = 30000, VACANT_MS = 5000 };
+enum { LASTING_MS = 30000, VACANT_MS = 5000, INSISTS_AFTER_MS = 3000 };
 
 typedef struct verdict {
     bool takes_over;
@@ -28,8 +28,8 @@ bool irx__placement_would_hand_back(const irx__placement *placement,
     }
     const irx__preference own = facts->preference;
     const irx__preference other = irx__preference_of(asked, facts->metas);
-    for (const irx_member *row = facts->members; row < facts->members + facts->member_count;
-         row++) {
+    for (size_t i = 0; i < facts->member_count; i++) {
+        const irx_member *row = &facts->members[i];
         const irx__preference third = irx__preference_of(row, facts->metas);
         if (row->candidate && !irx_id_equal(row->session, facts->self) &&
             third.priority > other.priority && (third.preempts || own.preempts)) {
@@ -94,9 +94,17 @@ static void compare_work(irx__placement *placement, const irx__placement_facts *
     (void)irx__placement_awaits(plan, facts, placement->missing.wake_ms);
 }
 
-static verdict judge_jobs(const irx__placement *placement, const irx__job_findings *jobs,
-                          irx__work_difference work)
+/* Otherwise a switch from blue to green would be undone for work that green has removed. */
+static bool is_preferred(const irx__placement_facts *facts, const irx_member *leader)
 {
+    return leader && prefers(facts->preference, irx__preference_of(leader, facts->metas)) &&
+           IRX__RULE(PLACEMENT_PREFERRED);
+}
+
+static verdict judge_jobs(const irx__placement *placement, const irx__placement_facts *facts,
+                          const irx_member *leader, irx__work_difference work)
+{
+    const irx__job_findings *jobs = facts->jobs;
     if (work.other_has_more && IRX__RULE(PLACEMENT_STOPS_NO_WORK)) {
         return (verdict){.conflict = jobs->leader_lacks ? IRX__CONFLICT_WORK : IRX__CONFLICT_NONE};
     }
@@ -105,6 +113,12 @@ static verdict judge_jobs(const irx__placement *placement, const irx__job_findin
     }
     if (!jobs->leader_lacks) {
         return (verdict){};
+    }
+    if (work.other_may_have_more && IRX__RULE(PLACEMENT_MAY_STOP_WORK)) {
+        return (verdict){.conflict = IRX__CONFLICT_WORK};
+    }
+    if (is_preferred(facts, leader)) {
+        return (verdict){.conflict = IRX__CONFLICT_PREFERRED};
     }
     /* The other could never have its turn. A new leader may only be late with its list. */
     if (work.other_lacks && IRX__RULE(PLACEMENT_TURN_RETURNS)) {
@@ -121,17 +135,21 @@ static verdict judge_jobs(const irx__placement *placement, const irx__job_findin
 static verdict judge_work(const irx__placement_facts *facts, const irx_member *leader,
                           irx__placement_plan *plan)
 {
-    if (plan->difference.other_has_more && IRX__RULE(PLACEMENT_STOPS_NO_WORK)) {
+    if ((plan->difference.other_has_more && IRX__RULE(PLACEMENT_STOPS_NO_WORK)) ||
+        (plan->difference.other_may_have_more && IRX__RULE(PLACEMENT_MAY_STOP_WORK))) {
         return (verdict){.conflict = IRX__CONFLICT_WORK};
     }
-    /* Otherwise a switch from blue to green would be undone for work that green has removed. */
-    if (prefers(facts->preference, irx__preference_of(leader, facts->metas)) &&
-        IRX__RULE(PLACEMENT_PREFERRED)) {
+    if (is_preferred(facts, leader)) {
         return (verdict){.conflict = IRX__CONFLICT_PREFERRED};
     }
     plan->compares_jobs = true;
     if (facts->jobs->may_lack && IRX__RULE(PLACEMENT_STOPS_NO_JOB)) {
         return (verdict){.conflict = IRX__CONFLICT_JOBS};
+    }
+    /* Something that is not listed feeds that queue, and this member may not have it. */
+    if (plan->difference.has_lone_queue && facts->jobs->is_compared &&
+        !facts->jobs->leader_has_jobs && IRX__RULE(PLACEMENT_LONE_QUEUE)) {
+        return (verdict){.conflict = IRX__CONFLICT_WORK};
     }
     return (verdict){.takes_over = IRX__RULE(PLACEMENT_TAKES_OVER)};
 }
@@ -191,7 +209,7 @@ static void ask(irx__request_state *request, const irx__placement_facts *facts, 
     /* A run may begin just as the leader yields, so it first gets time to choose the moment itself. */
     plan->insists = (jobs.takes_over && (found->is_urgent || !found->leader_runs)) ||
                     (for_work && !found->leader_runs && IRX__RULE(PLACEMENT_INSISTS) &&
-                     !irx__placement_awaits(plan, facts, request->since_ms + facts->patience_ms));
+                     !irx__placement_awaits(plan, facts, request->since_ms + INSISTS_AFTER_MS));
     plan->asks =
         plan->insists && repeats(&request->asks_at_ms, facts->patience_ms / 4, facts, plan);
     if (request->is_unanswered && jobs.takes_turn) {
@@ -211,7 +229,7 @@ void irx__placement_stand_by(irx__placement *placement, const irx__placement_fac
         placement->request = (irx__request_state){};
     }
     compare_work(placement, facts, leader, plan);
-    const verdict jobs = judge_jobs(placement, facts->jobs, plan->difference);
+    const verdict jobs = judge_jobs(placement, facts, leader, plan->difference);
     const verdict work =
         leader && placement->missing.is_confirmed ? judge_work(facts, leader, plan) : (verdict){};
     plan->job_conflict = jobs.conflict;
@@ -219,6 +237,9 @@ void irx__placement_stand_by(irx__placement *placement, const irx__placement_fac
     if (has_lacked_for_long(&placement->lack, facts, plan) && !placement->missing.is_confirmed) {
         plan->work_conflict =
             plan->difference.other_has_more ? IRX__CONFLICT_WORK : IRX__CONFLICT_JOBS;
+    }
+    if (work.takes_over) { /* its request is timed instead */
+        placement->lack = (irx__lack_state){};
     }
     if (jobs.takes_over || jobs.takes_turn || work.takes_over) {
         placement->asked = facts->leader;

@@ -69,6 +69,7 @@ function complaints(directory) {
 
 /** Boots a module and waits until its service has worked as the leader. */
 async function boot(nest, module, Stocktaking) {
+  process.env.INTERREX_CANDIDATE = 'true';
   const application = await nest.NestFactory.createApplicationContext(module, {
     logger: ['warn', 'error'],
   });

@@ -54,7 +54,7 @@ class Work {
 }
 
 @Module({
-  imports: [LeaderElectionModule.forRoot({ name: 'application', url })],
+  imports: [LeaderElectionModule.forRoot({ name: 'application', url, candidate: true })],
   providers: kind === 'working' ? [Handler, Work] : [Handler],
 })
 class Application {}

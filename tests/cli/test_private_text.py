@@ -160,7 +160,8 @@ def test_a_sidecar_on_loopback_or_with_the_flag(member, redis, words):
 @pytest.mark.parametrize("scheme", ["amqp://", "amqp%3A%2F%2F"])
 def test_the_health_route_masks_a_url_in_a_label(redis, scheme):
     place = Place(redis.url)
-    with place.running("--label", f"{scheme}app:hunter2@mq", "--http", "0") as process:
+    preferred = ["--priority=1", "--preempt"]  # so that the worker does not take over
+    with place.running("--label", f"{scheme}app:hunter2@mq", "--http=0", *preferred) as process:
         eventually(Sidecar(process).leads)
         with sidecar(place, "--quiet", "sleep", "600") as worker:
             eventually(lambda: "degraded" in worker.ask("/healthz")[1])

@@ -38,6 +38,8 @@ MANIFEST = "statefulset/peers.yaml"  # it needs a cluster
 # The examples that need a step from the changelog, as {example: {pattern: replacement}}.
 UPGRADE_STEPS = {}
 # In Node.js and Python, the library drains on SIGTERM, and then lets the signal end the process.
+# The changelog's step for a Nest application without a server.
+AS_WORKER = {"INTERREX_CANDIDATE": "true"}
 DRAINED = -signal.SIGTERM
 
 
@@ -131,6 +133,7 @@ def test_the_nest_demo_turns_an_event_into_a_job(demo, stack):
         "reporter": [sys.executable, demo / "reporter.py"],
     }
     shared = {"DEMO_PORT": store.server.port, "DEMO_REPORT": report, "DEMO_FEED": "events"}
+    shared |= AS_WORKER
     programs = [
         Program(
             stack,
@@ -152,5 +155,6 @@ def test_the_nest_demo_turns_an_event_into_a_job(demo, stack):
 
 @pytest.mark.long
 def test_the_nest_demo_runs_to_its_end(demo):
-    output = run("node", demo / "src/demo.js", env=environment(ROOT, DEMO_PYTHON=sys.executable))
+    variables = environment(ROOT, DEMO_PYTHON=sys.executable, **AS_WORKER)
+    output = run("node", demo / "src/demo.js", env=variables)
     assert "duplicates=0 lost=0" in output

@@ -62,14 +62,25 @@ def test_a_steady_lease_is_waited_out_even_by_a_fast_standby(store, old_tree):
         standby.expect_succession("fast", "expired", "steady")
 
 
-def test_a_standby_names_only_the_work_that_its_leader_lacks(store, old_tree):
-    """It names the first that is lacking, so it has found the earlier ones in the leader's list."""
-    work = ["poll"]
-    leader = Worker(store, old_tree, "old", work=work).leading()
-    for (tree, label), more in zip(deploys(old_tree), ["sweep", "watch"], strict=True):
-        work.append(more)
-        standby = Worker(store, tree, label, work=work)
-        assert f"Work.{more}" in standby.conflict()
-        leader.call("close")
-        leader = standby.leading()
-        until(lambda it=leader: it.call("get", "jobConflict") is None)
+def test_a_new_standby_takes_over_for_its_work_and_an_old_one_names_it(store, old_tree):
+    """The old one names the first that is lacking, so it has found the others in the new list."""
+    old = Worker(store, old_tree, "old", work=["poll"]).leading()
+    new = Worker(store, ROOT, "upgraded", work=["poll", "sweep"]).leading()
+    assert [it.call("get", "jobConflict") for it in (old, new)] == [None, None]
+    standby = Worker(store, old_tree, "rolled back", work=["poll", "sweep", "watch"])
+    assert "Work.watch" in standby.conflict()
+    assert standby.call("problems") == []
+    old.call("close")
+    new.call("close")
+    until(lambda it=standby.leading(): it.call("get", "jobConflict") is None)
+
+
+def test_different_jobs_beside_an_old_member_are_reported(store, old_tree):
+    for number, trees in enumerate([(old_tree, ROOT), (ROOT, old_tree)]):
+        options = {"name": f"shop-{number}", "profile": "steady"}
+        leader = Worker(store, trees[0], "api", **options).leading()
+        leader.call("schedule", "api", 2000)
+        standby, term = Worker(store, trees[1], "worker", **options), leader.call("get", "term")
+        standby.call("schedule", "worker", 3000)
+        assert all("different jobs" in it.conflict() for it in (standby, leader))
+        assert leader.call("get", "term") == term

@@ -49,7 +49,7 @@ def work(tree, store):
     old.call("feed", store.server.port, 2)
     old.expect_events(2)
     old.succeed_and_fail(1)
-    standby = Worker(store, tree, "standby", work=["poll", "sweep"], **steady)
+    standby = Worker(store, tree, "standby", work=["sweep"], **steady)
     standby.conflict()  # by then the leader has listed its work
     standby.call("close")
     facts = {"history": old.history(), "term": old.call("get", "term")}

@@ -39,6 +39,7 @@ COMMANDS = {
 NEST_MAIN = """
 import { NestFactory } from '@nestjs/core';
 import { BillingModule } from './billing.module.js';
+process.env.INTERREX_CANDIDATE = 'true';
 (await NestFactory.createApplicationContext(BillingModule)).enableShutdownHooks();
 """
 

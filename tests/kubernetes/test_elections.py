@@ -188,7 +188,8 @@ def test_nest(place):
     program = """
         require('reflect-metadata');
         const { LeaderElectionModule } = require('@interrex/nestjs');
-        const election = LeaderElectionModule.forRoot({ name: 'billing', label: 'nest' });
+        const election = LeaderElectionModule.forRoot(
+          { name: 'billing', label: 'nest', candidate: true });
         require('@nestjs/core').NestFactory.createApplicationContext(election)
           .then((application) => application.enableShutdownHooks());"""
     one = place.leader(**PATIENT)

@@ -113,6 +113,7 @@ async function pollsTable() {
 
 /** Three instances of the tutorial's application. The last is `app`. */
 async function bootThree() {
+  process.env.INTERREX_CANDIDATE = 'true';
   const { BillingModule } = await load();
   const all = [];
   while (all.length < 3) {

@@ -134,6 +134,7 @@ def every_python(site: Site, retry: bool = False) -> Program:
 def _nest(files: dict[str, str]) -> Program:
     main = Printed("guides/bull.md", "In NestJS", "ts", "main.ts")
     main.swap(".create(", ".createApplicationContext(").swap(main.part("await app.listen", ";"), "")
+    main.swap("void bootstrap", "process.env.INTERREX_CANDIDATE = 'true';\nvoid bootstrap")
     files = {**files, "main.ts": main.text, "package.json": '{ "type": "module" }'}
     election = _election_in(files["app.module.ts"])
     return Program(files, ["node", "main.js"], election, ["node", "transpile.mjs"])

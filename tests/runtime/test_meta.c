@@ -195,7 +195,7 @@ static void the_last_of_many_changes_stays(void **state)
 static void meta_is_bytes_of_any_kind_up_to_the_limit(void **state)
 {
     (void)state;
-    unsigned char bytes[IRX_META_MAX + 1];
+    unsigned char bytes[IRX_OWN_META_MAX + 1];
     for (size_t i = 0; i < sizeof bytes; i++) {
         bytes[i] = (unsigned char)(i * 5 + i / 256);
     }
@@ -205,9 +205,9 @@ static void meta_is_bytes_of_any_kind_up_to_the_limit(void **state)
     uint64_t ticket = 77;
     assert_int_equal(irx_election_set_meta(e, bytes, sizeof bytes, &ticket), IRX_ETOOLARGE);
     assert_int_equal(ticket, 77);
-    assert_int_equal(irx_election_set_meta(e, bytes, IRX_META_MAX, &ticket), 0);
+    assert_int_equal(irx_election_set_meta(e, bytes, IRX_OWN_META_MAX, &ticket), 0);
     assert_int_equal(await_settled(e, ticket, NULL), 0);
-    assert_true(sees(e, session_of(e), bytes, IRX_META_MAX));
+    assert_true(sees(e, session_of(e), bytes, IRX_OWN_META_MAX));
     assert_int_equal(irx_election_set_meta(NULL, bytes, 1, &ticket), IRX_ESTATE);
     irx_election_close(e);
 }

@@ -330,15 +330,15 @@ static void quorum_needs_a_medium_that_has_it(void **state)
 static void meta_is_bounded(void **state)
 {
     (void)state;
-    char meta[IRX_META_MAX + 2];
+    char meta[IRX_OWN_META_MAX + 2];
     memset(meta, 'm', sizeof meta);
-    meta[IRX_META_MAX + 1] = '\0';
+    meta[IRX_OWN_META_MAX + 1] = '\0';
     irx_options *options = options_of("x", NULL);
     assert_int_equal(irx_options_set(options, "meta", meta), IRX_ECONFIG);
     assert_non_null(strstr(irx_options_error(options)->text,
-                           "option meta has 4097 bytes: it must have 0 to 4096"));
+                           "option meta has 3073 bytes: it must have 0 to 3072"));
     irx_options_free(options);
-    meta[IRX_META_MAX] = '\0';
+    meta[IRX_OWN_META_MAX] = '\0';
     options = options_of("x", "meta", meta, NULL);
     assert_string_equal(options->settings.meta, meta);
     irx_options_free(options);

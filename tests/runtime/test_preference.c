@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { MEMBERS = 3, ROOM = IRX_META_MAX - 32, URL_BYTES = 160 };
+enum { MEMBERS = 3, ROOM = IRX_OWN_META_MAX, URL_BYTES = 160 };
 
 static const char *backend, *protocol;
 static char urls[MEMBERS][URL_BYTES], name[32];
@@ -262,8 +262,6 @@ static void others_see_the_meta_unchanged(void **state)
     expect_row(viewer, shown, true, "{\"zone\": \"a\"} ");
 
     memset(meta, '1', ROOM + 1);
-    assert_int_equal(irx_election_set_meta(shown, meta, ROOM + 1, NULL), 0);
-    assert_int_equal(irx_election_set_priority(shown, 1, NULL), IRX_ETOOLARGE);
     assert_int_equal(irx_election_set_meta(shown, meta, ROOM, NULL), 0);
     set_priority(shown, IRX_PRIORITY_MAX);
     assert_int_equal(irx_election_set_meta(shown, meta, ROOM + 1, NULL), IRX_ETOOLARGE);

@@ -60,13 +60,16 @@ static void read_table(member *m)
     m->is_poked = true;
 }
 
-static irx__work_set work_of(const member *m, uint32_t digests[WORKS])
+static irx__work_set work_of(const member *m, uint32_t digests[DIGESTS])
 {
-    irx__work_set work = {.digests = digests};
+    irx__work_set work = {.digests = digests, .has_queue = m->program.fences_as_leader};
     for (int i = 0; i < WORKS; i++) {
         if (m->program.work >> i & 1) {
             digests[work.count++] = irx__work_digest((char[]){(char)('a' + i), '\0'});
         }
+    }
+    if (m->program.leads_with_timeout && m == leader()) {
+        digests[work.count++] = IRX__WORK_UNNAMED;
     }
     return work;
 }
@@ -79,10 +82,10 @@ static void write_row(member *m)
     if (!is_leaders && !m->plan.lists_work && requested_term == m->requested_term) {
         return;
     }
-    uint32_t digests[WORKS];
+    uint32_t digests[DIGESTS];
     const irx__work_set work = work_of(m, digests);
     irx__work_list list = irx__work_list_begin(&work, IRX__WORK_LISTED_MAX, 0);
-    if (!m->program.is_old && (list.count > 0 || m->plan.lists_work)) {
+    if (!m->program.is_old && (list.count > 0 || work.has_queue || m->plan.lists_work)) {
         irx__work_list_end(&list, &work, requested_term);
     }
     m->requested_term = requested_term;
@@ -229,6 +232,7 @@ static irx__job_findings compare_jobs(member *m)
     }
     if (found.leader_lacks || m->plan.compares_jobs) {
         found.is_compared = true;
+        found.leader_has_jobs = leader()->program.jobs != 0;
         found.leader_runs = has_run();
         found.member_lacks = found.may_lack = leaders != 0;
         found.can_alternate = !are_alike(own, leaders);
@@ -238,7 +242,7 @@ static irx__job_findings compare_jobs(member *m)
 
 /* ---- a member -------------------------------------------------------------------------------- */
 
-static irx__placement_facts facts_of(const member *m, uint32_t digests[WORKS])
+static irx__placement_facts facts_of(const member *m, uint32_t digests[DIGESTS])
 {
     return (irx__placement_facts){
         .now_ms = w.now_ms,
@@ -264,7 +268,7 @@ static irx__placement_facts facts_of(const member *m, uint32_t digests[WORKS])
 
 static void supervise(member *m)
 {
-    uint32_t digests[WORKS];
+    uint32_t digests[DIGESTS];
     const bool fails = m->program.work & m->program.broken;
     for (int i = 0; i < WORKS; i++) {
         if (m->program.work >> i & 1) {
@@ -303,7 +307,7 @@ static void note_reports(const member *m)
 /* The rules are advanced only when something has changed, or when they have asked to be. */
 static void decide(member *m)
 {
-    uint32_t digests[WORKS];
+    uint32_t digests[DIGESTS];
     const irx__job_findings findings = m == leader() ? (irx__job_findings){} : compare_jobs(m);
     if (!m->is_poked && w.now_ms < m->plan.wake_ms &&
         memcmp(&findings, &m->findings, offsetof(irx__job_findings, leader_lacks_names)) == 0) {

@@ -9,7 +9,7 @@
 
 #include <inttypes.h>
 
-enum { MEMBERS = 5, WORKS = 4, JOBS = 3, ROW_BYTES = 512 };
+enum { MEMBERS = 5, WORKS = 4, DIGESTS = WORKS + 1, JOBS = 3, ROW_BYTES = 512 };
 enum { STEP_MS = 250, PATIENCE_MS = 3000, TIMEOUT_MS = 15000, GRACE_MS = 60000 };
 
 #define SECONDS(n) ((int64_t)(n) * 1000)
@@ -20,6 +20,8 @@ typedef struct program {
     unsigned work;
     unsigned jobs;
     unsigned broken; /* the work that fails on it */
+    bool fences_as_leader;
+    bool leads_with_timeout; /* as Celery beat, it has unnamed work only while it leads */
     bool is_idle;
     bool
         is_old; /* as version 0.10, it lists work only as a leader, and heeds no request in a row */

@@ -38,9 +38,13 @@ static void an_idle_leader_hands_over(void **state)
 static void a_standby_with_more_work_takes_over_once_and_reports_nothing(void **state)
 {
     (void)state;
-    const program lesser[] = {{.work = A}, {}, {.work = A, .is_old = true}};
+    const program lesser[] = {{.work = A},
+                              {},
+                              {.work = A, .is_old = true},
+                              {.work = A, .fences_as_leader = true},
+                              {.jobs = A, .fences_as_leader = true}};
     for (size_t i = 0; i < sizeof lesser / sizeof *lesser; i++) {
-        BEGIN(lesser[i], {.work = A | B});
+        BEGIN(lesser[i], {.work = A | B, .jobs = A});
         run_for(lesser[i].is_old ? SECONDS(10) : SECONDS(7));
         assert_int_equal(w.leader, 1);
         run_for(MINUTES(5));
@@ -66,6 +70,8 @@ static void a_move_that_would_stop_other_work_is_reported_instead(void **state)
     (void)state;
     const irx__conflict none = IRX__CONFLICT_NONE;
     expect_conflicts((program){.work = A}, (program){.work = B}, IRX__CONFLICT_WORK, none);
+    expect_conflicts((program){.fences_as_leader = true}, (program){.work = A}, IRX__CONFLICT_WORK,
+                     none);
     expect_conflicts((program){.work = A}, (program){.jobs = A}, none, IRX__CONFLICT_WORK);
     expect_conflicts((program){.jobs = A}, (program){.work = A}, IRX__CONFLICT_JOBS, none);
     expect_conflicts((program){.jobs = A}, (program){.work = A, .jobs = B}, IRX__CONFLICT_JOBS,
@@ -73,6 +79,12 @@ static void a_move_that_would_stop_other_work_is_reported_instead(void **state)
     expect_conflicts((program){.jobs = A}, (program){.jobs = C}, none, IRX__CONFLICT_ALIKE);
     expect_conflicts((program){.jobs = A, .is_old = true}, (program){.jobs = B}, none,
                      IRX__CONFLICT_UNANSWERED);
+    expect_conflicts((program){.leads_with_timeout = true}, (program){.work = A},
+                     IRX__CONFLICT_WORK, none);
+    expect_conflicts((program){.jobs = A, .leads_with_timeout = true}, (program){.jobs = B}, none,
+                     IRX__CONFLICT_WORK);
+    expect_conflicts((program){.jobs = A, .preference = {1, true}}, (program){.jobs = B}, none,
+                     IRX__CONFLICT_PREFERRED);
     expect_conflicts((program){.preference = {1, true}}, (program){.work = A},
                      IRX__CONFLICT_PREFERRED, none);
 }
@@ -80,7 +92,7 @@ static void a_move_that_would_stop_other_work_is_reported_instead(void **state)
 static void a_member_that_took_over_for_a_job_is_not_preempted_back(void **state)
 {
     (void)state;
-    BEGIN({.preference = {1, true}}, {.jobs = A});
+    BEGIN({.preference = {1, true}, .leads_with_timeout = true}, {.jobs = A});
     schedule(0, SECONDS(10), STEP_MS);
     run_for(MINUTES(5));
     assert_true(w.leader == 1 && count_moves() == 1);
@@ -296,17 +308,19 @@ static void neither_a_meta_nor_the_amount_of_work_hides_a_difference(void **stat
     }
     for (size_t length = 0; length <= IRX_OWN_META_MAX; length += 96) {
         for (size_t count = 1; count < 78; count++) {
-            const irx__work_set work = {digests, count, true, true};
+            const irx__work_set work = {digests, count, true, true, false};
             const irx__work_list list = through_a_row(&work, length);
             assert_true(irx__work_list_requests(&list, 7));
             irx__work_difference found = irx__work_compare(&work, &list);
             assert_false(found.other_lacks || found.other_has_more);
-            found = irx__work_compare(&(irx__work_set){digests, count + 1, true, true}, &list);
+            found =
+                irx__work_compare(&(irx__work_set){digests, count + 1, true, true, false}, &list);
             assert_true(found.other_lacks && !found.other_has_more);
             assert_int_equal(found.lacking, digests[count]);
-            found = irx__work_compare(&(irx__work_set){digests + 1, count, true, true}, &list);
+            found =
+                irx__work_compare(&(irx__work_set){digests + 1, count, true, true, false}, &list);
             assert_true(found.other_lacks && found.other_has_more);
-            found = irx__work_compare(&(irx__work_set){digests, count, false, false}, &list);
+            found = irx__work_compare(&(irx__work_set){digests, count, false, false, false}, &list);
             assert_true(!found.other_lacks && found.other_has_more);
         }
     }
@@ -385,7 +399,7 @@ static void check_settled_world(int64_t minutes)
     /* Each of these is for a tick, or undoes another kind of move. */
     const int others = w.moves[FOR_FAILURE] + w.moves[FOR_RANK];
     CHECK(w.moves[FOR_REQUEST] + w.moves[FOR_INSISTING] <= ticks + (others + 1) * members);
-    CHECK(w.moves[FOR_RANK] <= MINUTES(minutes) / (3 * TIMEOUT_MS) + 1);
+    CHECK(w.moves[FOR_RANK] <= MINUTES(minutes) / SECONDS(45) + 1);
 }
 
 static uint64_t number_from(const char *variable, uint64_t otherwise)

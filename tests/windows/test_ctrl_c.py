@@ -30,7 +30,7 @@ const { Module } = require('@nestjs/common');
 const { NestFactory } = require('@nestjs/core');
 const { LeaderElectionModule } = require('@interrex/nestjs');
 class Application {}
-Module({ imports: [LeaderElectionModule.forRoot(options)] })(Application);
+Module({ imports: [LeaderElectionModule.forRoot({ ...options, candidate: true })] })(Application);
 NestFactory.createApplicationContext(Application).then((app) => app.enableShutdownHooks());
 """
 PYTHON_OPTIONS = """

@@ -64,7 +64,7 @@ export interface TlsOptions<Text = never> {
 export interface CommonOptions<Meta, Text = never> {
   /** Members with the same backend, namespace and name compete. 1 to 128 printable bytes of UTF-8. */
   name: string;
-  /** Prefix of keys, channels and files. Default `$INTERREX_NAMESPACE`, or else `interrex`. */
+  /** Prefix of keys, channels and files. Default `interrex`. `$INTERREX_NAMESPACE` replaces that default. */
   namespace?: string | undefined;
   /** The election protocol; `quorum` is available on Redis, etcd and `memory:`. Default `lease`. */
   protocol?: 'lease' | 'quorum' | undefined;

@@ -86,7 +86,7 @@ function metaOf({ meta = null }) {
 function asNamespace(given) {
   if (given !== undefined) return asName(given);
   const namespace = asName(process.env.INTERREX_NAMESPACE);
-  if (namespace !== '') return namespace;
+  if (asText(namespace) !== '') return namespace;
   throw configError(
     'INTERREX_NAMESPACE is set but empty: give it a value, or unset it',
     'namespace',

@@ -1,7 +1,7 @@
 'use strict';
 // How far this instance knows its feed to have got. That shows when Redis has lost writes; a feed never resumes from it.
 
-const { limits } = require('../native/native.js');
+const { limits } = /** @type {any} */ (require('../native/native.js'));
 
 /** @import { Election } from '../index.js' */
 /** @import { Mark } from './store-types.js' */

@@ -20,7 +20,8 @@ export interface SupervisionOptions {
   /** The longest delay. Default 10,000, or `restartDelay` if that is longer. */
   maxRestartDelay?: number | string | undefined;
   /**
-   * Resign after this many consecutive failures, if another instance can lead and no job is running. Default 5; `Infinity` never resigns.
+   * Hand over after this many consecutive failures, if another instance has the work: between two jobs, and at most once a minute.
+   * Default 5; `Infinity` never resigns.
    * Two or more suffice once they have taken this many times 30 s without progress, whatever `resetAfter` is.
    */
   resignAfter?: number | string | undefined;

@@ -1,6 +1,7 @@
 /* Gives the rules in core/placement their facts, and carries out their plan. A standby asks in its row, and where it
  * insists, in two more ways that every release understands: it sends a request to yield, and for backends without
  * messages, it preempts. */
+#include "base/error.h"
 #include "engine/session.h"
 #include "features/features.h"
 #include "features/jobs/job_takeover.h"
@@ -25,7 +26,7 @@ typedef struct placement_feature {
     /* the loop thread's own */
     char lacking[IRX__NOTE_NAME_MAX + 1]; /* the work of that conflict */
     uint64_t asked_term;                  /* of the leader that was last asked */
-    bool has_asked_for_turn;
+    char turn_jobs[IRX__JOB_NAMES_SIZE];  /* for which it was; empty: not for a turn */
     bool has_told_turns;
 } placement_feature;
 
@@ -179,7 +180,8 @@ static void ask_leader(const step *s)
     const uint64_t term = s->directions.term;
     if (s->plan.requests && feature->asked_term != term) {
         feature->asked_term = term;
-        feature->has_asked_for_turn = s->plan.takes_turn;
+        snprintf(feature->turn_jobs, sizeof feature->turn_jobs, "%s",
+                 s->plan.takes_turn ? irx__jobs_takeover(e)->findings.leader_lacks_names : "");
         record(e, "the leader lacks work of this member: asking for the leadership");
     }
     if (s->plan.requests || term == feature->asked_term) {
@@ -204,14 +206,16 @@ static void report(const step *s)
     if (has_conflict && !s->had_work_conflict) {
         irx__drive_tell(e, &(irx_event){.kind = IRX_WARNING, .error = s->work_conflict});
     }
-    if (s->leads && feature->has_asked_for_turn && !feature->has_told_turns) {
-        static const irx_error turns = {
-            .code = IRX_ECONFLICT,
-            .text = "the candidates have different jobs, so they take turns to lead. Each turn "
-                    "delays a tick by some seconds, and restarts all other leader work. Unless a "
-                    "deploy is under way, give each program its own election name"};
+    if (s->leads && feature->turn_jobs[0] && !feature->has_told_turns) {
+        irx_event warning = {.kind = IRX_WARNING};
+        irx__error_set(&warning.error, IRX_ECONFLICT,
+                       "the candidates have different jobs, so they take turns to lead, this one "
+                       "for %s. Each turn delays a tick by some seconds, and restarts all other "
+                       "leader work. Unless a deploy is under way, give each program its own "
+                       "election name",
+                       feature->turn_jobs);
         feature->has_told_turns = true;
-        irx__drive_tell(e, &(irx_event){.kind = IRX_WARNING, .error = turns});
+        irx__drive_tell(e, &warning);
     }
 }
 

@@ -37,6 +37,7 @@ class Producer {
       name: election,
       redis: connection,
       label,
+      candidate: true, // it has no server, and is a worker
       waitForStart: true,
       profile: 'fast', // by default, each pause in the demo would last 15 s
     }),

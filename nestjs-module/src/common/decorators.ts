@@ -60,7 +60,7 @@ export interface LeaderOnlyOptions {
 
 /**
  * Runs the method as leader work each time this instance is elected. If it throws, it is restarted
- * after a growing delay; after repeated failures the instance resigns, unless no other can lead. If it
+ * after a growing delay; after repeated failures the instance hands over to another that has its work. If it
  * returns, that is logged, and it is done until the next election. It should return when `leadership.draining` aborts.
  *
  * Example: `@WhileLeader() async watch({ draining }: Leadership) { while (!draining.aborted) await poll(draining); }`

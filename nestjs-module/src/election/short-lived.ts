@@ -15,13 +15,15 @@ type Options = Pick<ElectionOptions<Json, string>, 'candidate' | 'hidden'> & {
 
 type Tool = 'test' | 'REPL' | 'command';
 
+const hasModule = (modules: ModulesContainer, wanted: string) =>
+  [...modules.values()].some(({ name }) => name === wanted);
+
 /** None of these tools has an API that says it is running. If a name changes, its process is an ordinary application. */
 function toolOf(modules: ModulesContainer): Tool | undefined {
   const logger = new Logger().localInstance?.constructor?.name;
   if (logger === 'TestingLogger') return 'test';
   if (logger === 'ReplLogger') return 'REPL';
-  const isCommand = [...modules.values()].some(({ name }) => name === 'CommandRunnerModule');
-  return isCommand ? 'command' : undefined;
+  return hasModule(modules, 'CommandRunnerModule') ? 'command' : undefined;
 }
 
 function isInMemory(options: Options): boolean {
@@ -73,7 +75,8 @@ export class ShortLived {
 
   /** For an application without an HTTP adapter. */
   async hasNoServer(): Promise<boolean> {
-    if (!this.modules || this.tool === 'test') return false;
+    // A test may have replaced its logger.
+    if (!this.modules || this.tool === 'test' || hasModule(this.modules, 'RootTestModule')) return false;
     return this.tool !== undefined || !(await mayBeMicroservice(this.modules));
   }
 

@@ -43,7 +43,7 @@ const OTHER_CALLERS = {
 /**
  * Calls the method as soon as this instance leads, and again `interval` after each pass has ended. Passes never overlap, a
  * shutdown waits for one up to `drainLimit`, and its fenced adds belong to its term. A pass is supervised like a
- * `@WhileLeader` method, but the instance hands over ever more rarely while no pass succeeds on it.
+ * `@WhileLeader` method.
  *
  * Example: `@LeaderPoll(1000) async poll() { for (const it of await due()) await remind(it); }`
  *

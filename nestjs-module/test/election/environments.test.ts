@@ -19,8 +19,8 @@ import {
   LeaderQueueModule,
   type PartitionQueues,
 } from '@interrex/nestjs/bullmq';
-import type { Queue } from 'bullmq';
-import type { Election } from 'interrex';
+import { Queue } from 'bullmq';
+import { Election } from 'interrex';
 import type { TestElection, TestPartitions } from 'interrex/testing';
 import { boot, closeAll, RecordingLogger, uniqueName, until } from '../support.js';
 
@@ -93,17 +93,19 @@ describe('environments', () => {
     return AppModule;
   }
 
-  it('logs for each election and group that staging takes the work of production', async () => {
-    const start = (prefix: string, logger?: RecordingLogger) =>
-      boot({ imports: [application(prefix, LeaderElectionModule.forRoot(options()))] }, logger);
-    const { added } = (await start('staging')).get(Producer);
-    await until('staging leads', () => added.length === 4);
-    const logger = new RecordingLogger();
-    await start('production', logger);
-    for (const name of ['billing', 'reporting', 'tenants']) {
-      const line = new RegExp(`^warn ${name}: .* prefix "production" .* its own namespace`);
-      await until(`a warning for ${name}`, () => logger.lines.some((it) => line.test(it)));
+  it('needs a namespace beside a prefix, with which each does its own work', async () => {
+    const start = (prefix: string, namespace?: string) => {
+      const root = LeaderElectionModule.forRoot({ ...options(), namespace, candidate: true });
+      return boot({ imports: [application(prefix, root)] });
+    };
+    for (const environment of ['staging', 'production']) {
+      const { added } = (await start(environment, environment)).get(Producer);
+      await until(`${environment} leads`, () => added.length === 4);
     }
+    const election = new Election(options());
+    const queue = new Queue('invoices', { connection: { url: server.url }, prefix: 'preview' });
+    assert.throws(() => election.fence(queue), /prefix is "preview".* its own namespace/);
+    await queue.close();
   });
 
   describe('LeaderElectionTestingModule.override', () => {

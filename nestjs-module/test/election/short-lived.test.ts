@@ -6,6 +6,7 @@ import { PassThrough } from 'node:stream';
 import { mock } from 'node:test';
 import { type DynamicModule, Inject, Logger, Module } from '@nestjs/common';
 import { NestFactory, repl } from '@nestjs/core';
+import { Transport } from '@nestjs/microservices';
 import { Test } from '@nestjs/testing';
 import {
   ForEachKey,
@@ -17,7 +18,7 @@ import {
   RunOnOwner,
   WhileLeader,
 } from '@interrex/nestjs';
-import { Election, type Leadership, type Partitions } from 'interrex';
+import type { Leadership, Partitions } from 'interrex';
 import { startRedis, tick, until, uniqueName } from '../support.js';
 
 type Close = () => Promise<unknown>;
@@ -30,7 +31,13 @@ class AppModule {}
 class CommandRunnerModule {}
 
 const worker: Launch = async (root) => {
-  const app = await NestFactory.createApplicationContext(root, { logger: false });
+  const app = await NestFactory.createApplicationContext(root, { logger: false, abortOnError: false });
+  return () => app.close();
+};
+const microservice: Launch = async (root) => {
+  const options = { host: '127.0.0.1', port: 0 };
+  const app = await NestFactory.createMicroservice(root, { transport: Transport.TCP, options, logger: false });
+  await app.listen();
   return () => app.close();
 };
 const command: Launch = (root) => worker({ module: CommandRunnerModule, imports: [root] });
@@ -69,11 +76,11 @@ describe('a short-lived application', () => {
   async function start(launch: Launch, candidate?: string, hidden?: string) {
     let service!: LeaderElectionService;
     let runs = 0;
-    // The order of an election is best effort, so the test does not depend on who wins.
-    const setPriority = mock.method(Election.prototype, 'setPriority').mock;
+    const made: Jobs[] = [];
     class Jobs {
       constructor(@Inject(LeaderElectionService) given: LeaderElectionService) {
         service = given;
+        made.push(this);
       }
       @LeaderInterval(366 * 86_400_000, { name: 'export', retry: false })
       async export() {
@@ -93,18 +100,47 @@ describe('a short-lived application', () => {
     const close = await launch({ module: AppModule, imports, providers: [Jobs] });
     closers.push(close, () => service.election.stop());
     await until('it has joined', () => service.election.connected);
-    const [call] = setPriority.calls;
-    setPriority.restore();
-    await call?.result;
-    return { service, priority: call?.arguments[0] ?? 0, runs: () => runs };
+    return { service, jobs: made[0]!, runs: () => runs };
   }
 
-  it('ranks below the servers as a command, and warns, but works alone', async () => {
-    const alone = await start(command);
-    assert.equal(alone.priority, -1);
-    assert.match(warnings.join(), new RegExp(`command is a candidate in '${name}'`));
-    await alone.service.runNow('export');
-    await until('it runs the job', () => alone.runs() === 1);
+  const withVariable = (value: string, launch: Launch): Launch => async (root) => {
+    process.env.INTERREX_CANDIDATE = value;
+    try {
+      return await launch(root);
+    } finally {
+      delete process.env.INTERREX_CANDIDATE;
+    }
+  };
+
+  for (const [tool, launch] of [['context', worker], ['command', command]] as const)
+    it(`fails its startup as a ${tool} that does not say whether it is a worker`, async () => {
+      const refusal = new RegExp(`has no server, and has leader work in '${name}'.*INTERREX_CANDIDATE=false`);
+      await assert.rejects(start(launch), refusal);
+      await assert.rejects(start(launch, undefined, 'false'), refusal);
+      await assert.rejects(startWithGroup(launch), /has leader work in '.*-tenants'/);
+      await assert.rejects(start(withVariable('maybe', launch)), /INTERREX_CANDIDATE is "maybe"/);
+    });
+
+  it('needs to say nothing as a microservice, or without leader work', async () => {
+    const { service } = await start(microservice);
+    await service.whenLeader();
+    const imports = [LeaderElectionModule.forRoot({ name, url: redis.url })];
+    closers.push(await worker({ module: AppModule, imports }));
+  });
+
+  it('is a worker by the variable, which a REPL in its container ignores', async () => {
+    const opened = await start(withVariable('true', shell));
+    const { service } = await start(withVariable('true', worker));
+    await service.whenLeader();
+    assert.equal(opened.service.members().find(({ id }) => id === opened.service.election.id)?.candidate, false);
+  });
+
+  it("rejects a script's call of a job's method, but not a web tier's", async () => {
+    const script = await start(withVariable('false', worker), 'true');
+    await assert.rejects(script.jobs.export(), { code: 'NOT_LEADER', message: /runNow\("export"\)/ });
+    const web = await start(microservice, 'false');
+    assert.equal(await web.jobs.export(), undefined);
+    assert.deepEqual([script.runs(), web.runs()], [0, 0]);
   });
 
   it('works as a REPL with candidate: true', async () => {
@@ -118,11 +154,11 @@ describe('a short-lived application', () => {
     ['REPL', shell, undefined],
   ] as const) {
     it(`leaves the jobs to a worker as a ${tool}`, async () => {
-      const [first, second] = [await start(launch, candidate), await start(worker)];
+      const [first, second] = [await start(launch, candidate), await start(worker, 'true')];
       await second.service.whenLeader();
       await first.service.runNow('export');
       await until('the worker runs the job', () => second.runs() === 1);
-      assert.deepEqual([first.runs(), second.priority, warnings], [0, 0, []]);
+      assert.deepEqual([first.runs(), warnings], [0, []]);
     });
   }
 
@@ -165,25 +201,16 @@ describe('a short-lived application', () => {
   }
 
   it('leaves partitions and keys to a worker with candidate: false, and can call their owner', async () => {
-    const [first, second] = [await startWithGroup(command, 'false'), await startWithGroup(worker)];
+    const [first, second] = [await startWithGroup(command, 'false'), await startWithGroup(worker, 'true')];
     await until('the worker has every key', () => second.started.size === KEYS.length);
     for (const key of KEYS) assert.equal(await first.ownerOf(key), second.partitions.id);
     assert.deepEqual([first.partitions.owned(), first.started.size, warnings], [[], 0, []]);
   });
 
-  it('names its groups in the warning, and still works as their only member', async () => {
-    const alone = await startWithGroup(command);
+  it('works as a command with candidate: true', async () => {
+    const alone = await startWithGroup(command, 'true');
     await until('it has every key', () => alone.started.size === KEYS.length);
-    assert.match(warnings.join(), /-tenants', so it can take.* candidate: false/);
-  });
-
-  it('is an ordinary candidate with candidate: true', async () => {
-    assert.deepEqual([(await start(command, 'true')).priority, warnings], [0, []]);
-  });
-
-  it('keeps the lower priority and the warning with hidden: false', async () => {
-    const { priority } = await start(command, undefined, 'false');
-    assert.deepEqual([priority, warnings.length], [-1, 1]);
+    assert.deepEqual(warnings, []);
   });
 
   it('warns as the generated end-to-end test, unless its elections are replaced', async () => {

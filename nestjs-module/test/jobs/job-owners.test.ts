@@ -85,6 +85,7 @@ describe('@LeaderCron on instances that differ', () => {
     const { job, outcome, schedule } = (await leader.service.jobs())[0]!;
     assert.deepEqual([job, outcome, schedule], ['yearly', 'none', '0 0 1 1 * UTC']);
     assert.equal(leader.service.jobConflict, null);
+    await leader.service.election.runOnce('migration', Date.now(), () => {}); // which allows no turns
     const standby = await instance(name, { name: 'report' });
     const { logger } = standby; // the last logger serves both
     await until('both have logged it', () => logger.lines.length > 1);

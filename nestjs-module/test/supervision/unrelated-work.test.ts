@@ -33,7 +33,7 @@ describe('unrelated work', () => {
     const name = uniqueName();
     const { service } = await instance(name, Stream);
     const { draining } = await service.whenLeader();
-    const { service: standby, logger } = await instance(name);
+    const { service: standby, logger } = await instance(name, Stream);
     await until('the leader knows the standby', () => service.members().length === 2);
     await service.runOnce('export', 1, async () => {
       isDown = true;
@@ -41,7 +41,18 @@ describe('unrelated work', () => {
       assert.match(logger.lines[2]!, /because resigning would abort a running job/);
       assert.equal(draining.aborted, false);
     });
-    await standby.whenLeader();
+    await until('the standby is elected', () => standby.election.metrics().elected > 0);
+  });
+
+  it('takes over from a leader that lacks a method', async () => {
+    @Injectable()
+    class Producer {
+      @WhileLeader()
+      async produce() {}
+    }
+    const name = uniqueName();
+    await (await instance(name)).service.whenLeader();
+    await (await instance(name, Producer)).service.whenLeader();
   });
 
   it('names the method that the leader lacks, in the log and the health check', async () => {
@@ -58,9 +69,9 @@ describe('unrelated work', () => {
     const name = uniqueName();
     await (await instance(name, Common)).service.whenLeader();
     const alike = await instance(name, Common);
-    const { app, service, logger } = await instance(name, Common, Producer);
+    const { app, service, logger } = await instance(name, Producer);
     await until('it is logged', () => logger.lines.length > 0);
-    assert.match(service.jobConflict!, /@WhileLeader on Producer\.produce.*candidate to false/);
+    assert.match(service.jobConflict!, /@WhileLeader on Producer\.produce.*its own election name/);
     assert.deepEqual(logger.lines, [`warn ${name}: ${service.jobConflict}`]);
     const { it } = await app.get(LeaderHealthIndicator).check('it');
     assert.deepEqual(

@@ -48,7 +48,7 @@ for (const name of MARKERS) job(name, async () => finished(), { disabled: true }
 Injectable()(Jobs);
 
 class Shop {}
-const election = LeaderElectionModule.forRoot({ name: 'shop', url, timeout: 5000 });
+const election = LeaderElectionModule.forRoot({ name: 'shop', url, timeout: 5000, candidate: true });
 Module({ imports: [ScheduleModule.forRoot(), election], providers: [Jobs] })(Shop);
 
 async function lead(application) {

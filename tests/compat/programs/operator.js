@@ -25,7 +25,7 @@ Object.defineProperty(
 );
 
 class App {}
-const imports = [LeaderElectionModule.forRoot({ name: 'shop', url, label, timeout: 5000 })];
+const imports = [LeaderElectionModule.forRoot({ name: 'shop', url, label, timeout: 5000, candidate: true })];
 Module({ imports, providers: [Prices, LeaderScheduler] })(App);
 
 async function main() {

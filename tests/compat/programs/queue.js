@@ -15,7 +15,7 @@ async function main() {
   const election = new Election({
     name: 'producer',
     namespace,
-    url: isOnRedis ? url : 'memory:',
+    url: isOnRedis ? url : `${url.split('?')[0]}?schema=public`,
     timeout: 5000,
   });
   const plain = isOnRedis

@@ -38,7 +38,7 @@ for (const name of work) {
 }
 
 class App {}
-const imports = [LeaderElectionModule.forRoot({ name: 'shop', links: 'off', ...options })];
+const imports = [LeaderElectionModule.forRoot({ name: 'shop', links: 'off', candidate: true, ...options })];
 Module({ imports, providers: [Work] })(App);
 
 /** One feed for each type of position, with the positions of its events. */
@@ -71,6 +71,7 @@ async function main() {
         passes.push([began, Date.now()]);
       }),
     passes: () => passes,
+    schedule: (name, period) => void election.every(name, period, () => {}, { retry: false }),
     feed(port, count) {
       queue = new (load('bullmq').Queue)('mail', { connection: { host: '127.0.0.1', port } });
       feeds = Object.keys(POSITIONS).map((name) => openFeed(queue, election, name, count));

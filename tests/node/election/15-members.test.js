@@ -17,7 +17,7 @@ const {
 } = require('../support/elections.js');
 const { onMedium, onSharedMedia, sideBySide } = require('../support/media.js');
 
-const LIMIT = 4096;
+const LIMIT = 3072;
 
 const metaOf = (election, id) => election.members().find((member) => member.id === id)?.meta;
 
@@ -120,7 +120,7 @@ sideBySide((place) => {
     await assert.rejects(election.setMeta(`${most}m`), {
       name: 'InterrexError',
       code: 'TOO_LARGE',
-      message: /4097 bytes.*limit is 4096/,
+      message: /3073 bytes.*limit is 3072/,
     });
     await assert.rejects(election.setMeta(undefined), TypeError);
     await assert.rejects(election.setMeta(1n), TypeError);
@@ -155,7 +155,7 @@ it('in the options is refused where JSON can not carry it, or too much of it', (
     );
   refused(() => 1, /the meta cannot be serialized as JSON: it is a function/);
   refused(1n, /the meta cannot be serialized as JSON.*BigInt/);
-  refused('m'.repeat(LIMIT), /the meta is too large: 4098 bytes as JSON, and the limit is 4096/);
+  refused('m'.repeat(LIMIT), /the meta is too large: 3074 bytes as JSON, and the limit is 3072/);
   new Election({ name: 'meta', url: 'memory:', meta: undefined });
   new Election({ name: 'meta', url: 'memory:', meta: null });
 });

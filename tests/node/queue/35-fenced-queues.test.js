@@ -235,7 +235,7 @@ for (const copy of COPIES) {
       const leader = await leading(t, { name: freshName(), url: 'memory:' });
       const queue = queueOf(leader, undefined, { prefix: 'app' });
       const resource = resourceOf(queue);
-      assert.equal(resource, `app:${leader.toJSON().name}`);
+      assert.equal(resource, `app:${leader.toJSON().name}@memory`);
       const { token } = leader;
       await queue.add('job', {});
       assert.equal(await redis.get(fence.key(resource)), print(token));

@@ -1,5 +1,5 @@
 'use strict';
-// A fenced queue counts as work: a standby that has one reports a leader that has none.
+// A fenced queue counts as work: a standby that has one replaces a leader that has none, or else reports it.
 
 const assert = require('node:assert/strict');
 const { after, before, describe, it } = require('node:test');
@@ -44,7 +44,7 @@ const waits = (election) => void election.lead(() => new Promise(nothing)).catch
 
 /** A report that begins later than whatever should stay quiet, so that its arrival ends the wait. */
 async function control(t) {
-  const { standby } = await pair(t, nothing, (it) => it.fence(queueOf(t)));
+  const { standby } = await pair(t, waits, (it) => it.fence(queueOf(t)));
   await until(() => standby.jobConflict, 'the control is reported');
 }
 
@@ -53,22 +53,23 @@ describe('a standby', { concurrency: true }, () => {
     'a view': (t, election) => election.fence(queueOf(t)),
     'a view of Bull': (t, election) => election.fence(queueOf(t, 'bull')),
   }))
-    it(`with ${way} warns once of a leader without one, and moves no leadership`, async (t) => {
-      const { leader, standby } = await pair(t, nothing, (it) => fence(t, it));
-      await until(() => warnings(standby).length > 0, 'it warns');
-      assert.match(
-        standby.jobConflict,
-        /lacks this standby's supervised work \(fenced queue\).*candidate/,
-      );
-      fence(t, leader);
-      await until(() => standby.jobConflict === null, 'the conflict ends');
-      assert.equal(warnings(standby).length, 1);
-      assert.equal(leader.metrics().elected, 1);
+    it(`with ${way} takes over from a leader without one`, async (t) => {
+      const { standby } = await pair(t, nothing, (it) => fence(t, it));
+      await standby.whenLeader();
+      assert.deepEqual(warnings(standby), []);
     });
 
-  it('with a queue reports a leader that only runs other work', async (t) => {
-    const { standby } = await pair(t, waits, (it) => it.fence(queueOf(t)));
-    await until(() => /fenced queue/.test(standby.jobConflict), 'it is reported');
+  it('with a queue warns once of a leader that only runs other work, and moves no leadership', async (t) => {
+    const { leader, standby } = await pair(t, waits, (it) => it.fence(queueOf(t)));
+    await until(() => warnings(standby).length > 0, 'it warns');
+    assert.match(
+      standby.jobConflict,
+      /lacks this standby's supervised work \(fenced queue\).*its own election name/,
+    );
+    leader.fence(queueOf(t));
+    await until(() => standby.jobConflict === null, 'the conflict ends');
+    assert.equal(warnings(standby).length, 1);
+    assert.equal(leader.metrics().elected, 1);
   });
 
   it('with a waiting lead() still reports a leader that only has a queue', async (t) => {
@@ -104,7 +105,7 @@ describe('a standby', { concurrency: true }, () => {
     const queues = [queueOf(t, 'bullmq-6', client), queueOf(t, 'bullmq-5', client)];
     const fenceAll = (it) =>
       queues.forEach((queue) => [1, 2].forEach((chunk) => it.fence(queue, { chunk })));
-    const { standby } = await pair(t, nothing, fenceAll);
+    const { standby } = await pair(t, waits, fenceAll);
     await queues[0].close();
     await until(() => standby.jobConflict, 'the other is reported');
     await queues[1].close();

@@ -2,6 +2,9 @@
 // Elections of one name in different namespaces have separate registers, although their queues share a server and a prefix.
 
 const assert = require('node:assert/strict');
+const { mkdtempDisposable } = require('node:fs/promises');
+const { tmpdir } = require('node:os');
+const { join } = require('node:path');
 const { after, before, it } = require('node:test');
 const { Election, Partitions } = require('interrex');
 const { resourceOf } = require('interrex/bullmq');
@@ -63,18 +66,60 @@ it('registers have the names that Python gives them', async (t) => {
   for (const { name, namespace, prefix, queue: queueName, resource } of REGISTERS) {
     const queue = onRedis(t, queueName, prefix);
     await queue.waitUntilReady();
-    assert.equal(
-      resourceOf(new Election({ name, namespace, url: 'memory:' }).fence(queue)),
-      resource,
-    );
+    const on = (url) => resourceOf(new Election({ name, url, namespace: namespace ?? (prefix && 'interrex') }).fence(queue));
+    assert.deepEqual([redis.url, 'memory:'].map(on), [resource, `${resource}@memory`]);
   }
+});
+
+async function* silent() {}
+
+for (const copy of ['bullmq-6', 'bull'])
+  it(`${copy}: a view or feed of a queue with its own prefix needs a namespace`, (t) => {
+    const { feedQueue } = require(copy === 'bull' ? 'interrex/bull' : 'interrex/bullmq');
+    const open = (prefix) => closed(t, load(copy).open(freshName('queue'), at(redis), { prefix }));
+    const uses = [(it, queue) => it.fence(queue), (it, queue) => feedQueue(queue, it, { name: 'orders' }, silent)];
+    const election = (options) => new Election({ name: 'shop', url: redis.url, ...options });
+    for (const use of uses) {
+      const refusal = { code: 'CONFIG', message: /prefix is "staging".*its own namespace.*"interrex" keeps/ };
+      assert.throws(() => use(election(), open('staging')), refusal);
+      use(election({ namespace: 'interrex' }), open('staging'));
+      use(election({ url: 'memory:' }), open('staging'));
+      use(election(), open('{bull}'));
+    }
+  });
+
+it('INTERREX_NAMESPACE fills the gap of the option', async (t) => {
+  const options = { name: freshName(), url: redis.url, links: 'off' };
+  await leading(t, options);
+  t.after(() => delete process.env.INTERREX_NAMESPACE);
+  process.env.INTERREX_NAMESPACE = 'staging\n';
+  const staging = await leading(t, options);
+  const queue = onRedis(t, freshName('queue'), 'own');
+  await queue.waitUntilReady();
+  assert.equal(resourceOf(staging.fence(queue)), `own:staging/${options.name}`);
+  assert.equal(resourceOf(new Election({ ...options, namespace: 'eu' }).fence(queue)), `own:eu/${options.name}`);
+  process.env.INTERREX_NAMESPACE = ' ';
+  assert.throws(() => new Election(options), /INTERREX_NAMESPACE is set but empty/);
+});
+
+it("a developer's election on local: does not fence the servers out", async (t) => {
+  const [name, queue] = [freshName(), onRedis(t)];
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'interrex-'));
+  const servers = (await leading(t, { name, url: redis.url, links: 'off' })).fence(queue);
+  await servers.add('before', {});
+  const laptop = await leading(t, { name, url: `local://${folder.path}` });
+  await leadAgain(laptop);
+  await laptop.fence(queue).add('debugged', {});
+  await laptop.stop();
+  await servers.add('after', {});
+  assert.equal(await queue.getWaitingCount(), 3);
 });
 
 it("a partition has its group's namespace", async (t) => {
   const group = new Partitions({ name: 'mail', namespace: 'eu', url: 'memory:', partitions: 2 });
   const queue = onRedis(t);
   await queue.waitUntilReady();
-  assert.equal(resourceOf(group.election(1).fence(queue)), 'bull:eu/mail%2F1');
+  assert.equal(resourceOf(group.election(1).fence(queue)), 'bull:eu/mail%2F1@memory');
 });
 
 it('test doubles of one name do not fence each other out', async (t) => {

@@ -110,7 +110,7 @@ it('a view has the register that resourceOf names', async (t) => {
   const queue = frozenAt(leader).fence(queueOf(t));
   await claim(queue);
   await leadAgain(leader);
-  assert.equal(resourceOf(queue), `bullmq:${leader.toJSON().name}`);
+  assert.equal(resourceOf(queue), `bullmq:${leader.toJSON().name}@memory`);
   await admin.query('SELECT interrex_fence($1, $2)', [resourceOf(queue), print(leader.token)]);
   await assert.rejects(queue.add('job', {}), FENCED);
   await assert.rejects(claim(queue), FENCED);

@@ -166,7 +166,7 @@ for (const copy of SHARE) {
         during(earlier, () => view.add('job', {})),
         NOT_LEADER,
       );
-      assert.equal(resourceOf(view), `bull:${leader.toJSON().name}`);
+      assert.equal(resourceOf(view), `bull:${leader.toJSON().name}@memory`);
       assert.throws(() => resourceOf(queue), refused(/not fenced.*election\.fence/));
     });
 

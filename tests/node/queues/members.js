@@ -3,6 +3,7 @@
 
 const assert = require('node:assert/strict');
 const { Election } = require('interrex');
+const { PRIVATE_SCHEME } = require('../../../bindings/node/queue/register.js');
 const { COPIES } = require('./libraries.js');
 
 const ALL = process.env.INTERREX_TESTS === 'all';
@@ -13,6 +14,7 @@ const SHARE = COPIES.filter((copy) => ALL || !copy.endsWith('-first'));
 /** A leader as it is when it was stopped right after it was asked: it still believes in this token. */
 function frozenAt(leader, namespace) {
   const election = new Election({ name: leader.toJSON().name, namespace, url: 'memory:' });
+  election[PRIVATE_SCHEME] = leader[PRIVATE_SCHEME]; // so that it has the leader's register
   return Object.defineProperty(election, 'token', { value: leader.token, writable: true });
 }
 

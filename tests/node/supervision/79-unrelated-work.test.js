@@ -65,19 +65,13 @@ it('a call that hangs in its own job does not wait for it', async (t) => {
   await until(() => signal.aborted, 'it resigns');
 });
 
-it('a standby reports a leader without work, but not one that has finished it', async (t) => {
+it('a standby replaces a leader without work, but not one that has finished it', async (t) => {
   const [sound, lacking] = [options(), options()];
   await (await leading(t, sound)).lead(() => {}, { keep: true });
   await leading(t, lacking);
   const [quiet, worker] = [await started(t, sound), await started(t, lacking)];
   const warnings = ({ log }) => log.filter(([kind]) => kind === 'warning').map(([, it]) => it.code);
-  const waiting = new AbortController();
   void quiet.lead(gate);
-  const aborted = assert.rejects(worker.lead(gate, { signal: waiting.signal }));
-  await until(() => warnings(worker).length > 0, 'it warns');
-  assert.match(worker.jobConflict, /lacks this standby's supervised work, so nobody runs it/);
-  waiting.abort();
-  await aborted;
-  await until(() => worker.jobConflict === null, 'the work is withdrawn');
-  assert.deepEqual([warnings(quiet), warnings(worker)], [[], ['JOB_CONFLICT']]);
+  assert.equal(await worker.lead(() => 'done'), 'done');
+  assert.deepEqual([warnings(quiet), warnings(worker), quiet.metrics().elected], [[], [], 0]);
 });

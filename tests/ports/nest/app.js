@@ -50,7 +50,7 @@ class Application {}
 Module({
   imports: [
     BullModule.forRoot({ connection: { url: redisUrl } }),
-    LeaderElectionModule.forRoot({ name, url, waitForStart: true }),
+    LeaderElectionModule.forRoot({ name, url, candidate: true, waitForStart: true }),
     BullModule.registerQueue({ name }),
   ],
   providers: [Producer],

@@ -223,7 +223,7 @@ def send_to_all(election, value):
 
 @pytest.mark.parametrize(
     ("call", "limit"),
-    [(Election.set_meta, 4096), (send_to_all, 65536), (Election.publish, 65536)],
+    [(Election.set_meta, 3072), (send_to_all, 65536), (Election.publish, 65536)],
     ids=["meta", "message", "value"],
 )
 def test_the_largest_passes_and_a_larger_one_names_the_limit(members, place, call, limit):
@@ -236,7 +236,7 @@ def test_the_largest_passes_and_a_larger_one_names_the_limit(members, place, cal
     assert str(limit) in str(too_large)
     assert str(limit + 1) in str(too_large)
     refused("TOO_LARGE", lambda: call(first, "ü" * (limit // 2)))
-    if limit == 4096:
+    if limit == 3072:
         eventually(lambda: len(second.leader.meta or "") == limit - 2)
         assert len(first.meta) == limit - 2
     else:
@@ -245,5 +245,5 @@ def test_the_largest_passes_and_a_larger_one_names_the_limit(members, place, cal
 
 
 def test_a_meta_that_is_too_large_is_no_option(name):
-    with pytest.raises(InterrexError, match=r"meta.*4096"):
-        Election(name, url="memory:", meta="x" * 4096)
+    with pytest.raises(InterrexError, match=r"meta.*3072"):
+        Election(name, url="memory:", meta="x" * 3072)

@@ -111,7 +111,7 @@ async def test_every_error(members, place, name):
     await refused("NO_MEMBER", first.send("everybody", 1), "'all'")
     await refused("TOO_LARGE", first.send("all", "x" * (limit - 1)), str(limit), str(limit + 1))
     await refused("TOO_LARGE", first.publish("x" * 65535), "65536", "65537")
-    await refused("TOO_LARGE", first.set_meta("x" * 4095), "4096", "4097")
+    await refused("TOO_LARGE", first.set_meta("x" * 3071), "3072", "3073")
     with pytest.raises(TypeError, match="to: "):
         await first.send(None, 1)
     stopped = aio.Election(name, url="memory:")

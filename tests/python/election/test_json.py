@@ -99,7 +99,7 @@ def test_bytes_that_are_no_json(name, caplog, data):
         foreign.publish("ours")
         assert next(event for event in events if event.kind == "value").value == "ours"
         foreign._handle.send("all", data)
-        foreign._handle.set_meta(data[:4096])
+        foreign._handle.set_meta(data[:3072])
         foreign._handle.publish(data)
         foreign._handle.send("all", b'"ours"')
         heard = []
@@ -110,7 +110,7 @@ def test_bytes_that_are_no_json(name, caplog, data):
                 break
         assert heard == [("ours", None)]
         eventually(lambda: ours.value is None)  # it is there, but says nothing
-        eventually(lambda: ours._handle.meta_of(foreign.id) == (data[:4096] or None))
+        eventually(lambda: ours._handle.meta_of(foreign.id) == (data[:3072] or None))
         assert ours.leader.meta is None
         assert [member.meta for member in ours.members()] == [None, None]
     texts = {record.getMessage() for record in caplog.records}

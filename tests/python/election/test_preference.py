@@ -77,8 +77,7 @@ def test_bad_input(name):
     refused("CONFIG", lambda: Election(name, url="memory:", priority=1.5), "priority")
     observer = Election(name, url="memory:", candidate=False)
     refused("STATE", lambda: observer.set_eligible(True), "only observes")
-    full = Election(name, url="memory:", meta="x" * 4090)
-    refused("TOO_LARGE", lambda: full.set_priority(1), "32")
+    refused("CONFIG", lambda: Election(name, url="memory:", meta="x" * 4090), "0 to 3072")
 
 
 def test_the_settings_of_django_and_celery_know_the_options():

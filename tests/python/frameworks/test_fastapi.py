@@ -182,8 +182,8 @@ async def test_a_job_that_fails_is_done_again(caplog, name):
         assert state == {"own": "state"}
         await asyncio.wait_for(done.wait(), LIMIT)
         assert election.is_leader()
-    assert len(set(terms)) == 3
-    assert caplog.text.count("the leader's job failed") == 2
+    assert terms == [terms[0]] * 3, "a lone worker restarts it"
+    assert caplog.text.count("the leader's job raised ValueError('not yet'); restarting") == 2
 
 
 async def test_a_job_that_is_not_awaited_is_called_once_and_said(caplog, name):

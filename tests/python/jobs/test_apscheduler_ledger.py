@@ -544,10 +544,21 @@ def test_a_leader_that_gives_up_a_job_hands_over(name, member, change, monkeypat
         first.scheduler.start()  # for the fixture
 
 
-def test_different_jobs_are_a_conflict(member, name):
+def test_different_jobs_take_turns(member, name):
+    first = leading(member(election=Election(name, url="memory:", **BRIEF)))
+    second = member(election=Election(name, url="memory:", **BRIEF))
+    first.scheduler.add_job(nothing, "cron", year=2120, id="import")
+    eventually(lambda: first.election.jobs())
+    second.scheduler.add_job(nothing, id="export", **EVERY_STEP)
+    eventually(second.times)
+    assert not first.election.job_conflict and not second.election.job_conflict
+
+
+def test_different_jobs_with_one_schedule_are_a_conflict(member, name):
     first = leading(member(election=Election(name, url="memory:", **BRIEF)))
     second, term = member(election=Election(name, url="memory:", **BRIEF)), first.election.term
     first.scheduler.add_job(nothing, "cron", year=2120, id="import")
+    second.scheduler.add_job(nothing, "cron", year=2120, id="renamed")
     job = second.scheduler.add_job(nothing, id="export", **EVERY_STEP)
     eventually(lambda: first.election.job_conflict and second.election.job_conflict)
     job.remove()

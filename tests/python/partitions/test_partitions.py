@@ -118,7 +118,7 @@ def test_more_members_than_partitions_and_weights(name):
         ({"weight": 2**32 + 1}, "1 to 1000"),
         ({"priority": 1}, "does not apply"),
         ({"stall_limit": 5}, "interrex.aio"),
-        ({"meta": "x" * 5000}, "4096"),
+        ({"meta": "x" * 5000}, "3072"),
     ],
 )
 def test_bad_options_are_named(name, options, words):

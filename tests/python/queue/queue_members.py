@@ -13,6 +13,7 @@ class Frozen(aio.Election):
     def __init__(self, leader, namespace=None):
         super().__init__(leader.name, namespace=namespace, url="memory:")
         self.token = leader.token
+        self._where = leader._where  # so that it has the leader's register
 
 
 async def count_of(queue):

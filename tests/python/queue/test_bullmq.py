@@ -330,7 +330,8 @@ SLEEPER = """
             os.kill(os.getpid(), signal.SIGSTOP)
 
     async def main():
-        async with Election(given["name"], url=given["url"], timeout=3) as election:
+        place = {"url": given["url"], "namespace": "interrex"}
+        async with Election(given["name"], **place, timeout=3) as election:
             plain = Queue(given["queue"], {"connection": given["url"], "prefix": given["prefix"]})
             queue = election.fence(plain, slot=stop)
             await election.wait_leader()
@@ -350,7 +351,7 @@ NODE_SUCCESSOR = """
     const { Election } = require('interrex');
     const { origin } = require('interrex/bullmq');
     const { name, url, prefix, queue: queueName } = JSON.parse(process.argv[1]);
-    const election = new Election({ name, url, timeout: 3000 });
+    const election = new Election({ name, url, namespace: 'interrex', timeout: 3000 });
     const plain = new Queue(queueName, { connection: { url }, prefix });
     const queue = election.fence(plain, { slot: (job, data) => data.slot });
     election.start().then(async () => {

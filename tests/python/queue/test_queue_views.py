@@ -15,7 +15,7 @@ from queue_members import Frozen, count_of, lead_again
 from redis import Redis
 
 from interrex import ConfigError, Election, NotLeaderError, Partitions, aio
-from interrex.bullmq import claim, during, origin, resource_of
+from interrex.bullmq import claim, during, feed_queue, origin, resource_of
 from interrex.fence import FencedError
 from interrex.testing import AioTestElection, AioTestPartitions, TestElection, TestPartitions
 
@@ -118,7 +118,7 @@ async def test_claim_during_and_resource_of(store, leader, name, closed):
         await former.add("job", {})
     with during(earlier), pytest.raises(NotLeaderError):
         await view.add("job", {})
-    assert resource_of(view) == f"{'bullmq' if 'backend' in store else 'bull'}:{name}"
+    assert resource_of(view) == f"{'bullmq' if 'backend' in store else 'bull'}:{name}@memory"
     with pytest.raises(ConfigError, match="not fenced"):
         resource_of(queue)
 
@@ -145,14 +145,36 @@ async def test_a_leader_fences_out_no_other_namespace(store, name, closed):
 async def test_registers_have_the_names_that_node_gives_them(case, on_redis, closed):
     options = {**on_redis, "prefix": case.get("prefix", "bull")}
     queue = closed(Queue(case.get("queue", "mail"), options))
-    election = aio.Election(case["name"], namespace=case.get("namespace"), url="memory:")
-    assert resource_of(election.fence(queue)) == case["resource"]
+    namespace = case.get("namespace", "interrex" if "prefix" in case else None)
+    for url, suffix in [("redis://127.0.0.1:1", ""), ("memory:", "@memory"), ("LOCAL:", "@local")]:
+        election = aio.Election(case["name"], namespace=namespace, url=url)
+        assert resource_of(election.fence(queue)) == case["resource"] + suffix
+
+
+async def test_a_queue_with_its_own_prefix_needs_a_namespace(on_redis, closed, monkeypatch):
+    async def silent(_):
+        yield
+
+    def election():
+        return aio.Election("shop", url="redis://127.0.0.1:1")
+
+    queue = closed(Queue("mail", {**on_redis, "prefix": "staging"}))
+    refusal = r"prefix is 'staging'.*its own namespace"
+    with pytest.raises(ConfigError, match=refusal):
+        election().fence(queue)
+    with pytest.raises(ConfigError, match=refusal):
+        feed_queue(queue, election(), name="orders", source=silent)
+    monkeypatch.setenv("INTERREX_NAMESPACE", "eu\n")
+    assert resource_of(election().fence(queue)) == "staging:eu/shop"
+    monkeypatch.setenv("INTERREX_NAMESPACE", "")
+    with pytest.raises(ConfigError, match="INTERREX_NAMESPACE is set but empty"):
+        election()
 
 
 async def test_a_partition_has_the_namespace_of_its_group(on_redis, closed):
     group = aio.Partitions("mail", namespace="eu", url="memory:", partitions=2)
     view = group.election(1).fence(closed(Queue("mail", on_redis)))
-    assert resource_of(view) == "bull:eu/mail%2F1"
+    assert resource_of(view) == "bull:eu/mail%2F1@memory"
 
 
 async def test_a_view_is_fenced_once(store, leader, name, closed):
@@ -266,6 +288,7 @@ async def test_a_standby_reports_a_leader_without_a_queue(end, store, shared_red
     options = {"url": shared_redis.url, "links": "off", "heartbeat": 0.2, "timeout": 20}
     async with aio.Election(name, **options) as leader:
         await leader.wait_leader(LIMIT)
+        leader.poll("other", 60, lambda _: asyncio.sleep(0))  # which a takeover would stop
         async with aio.Election(name, **options) as standby:
             queue = Queue(name, store)
             for _ in range(2):

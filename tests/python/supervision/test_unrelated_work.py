@@ -101,8 +101,13 @@ def test_a_failing_coroutine_spares_the_job(options, in_lifespan):
             failures.append(leadership)
             fail(leadership)
 
-        async with lifespan(election, follow if in_lifespan else None)(None):
+        async with contextlib.AsyncExitStack() as stack:
+            around = lifespan(election, follow if in_lifespan else None)
+            await stack.enter_async_context(around(None))
             await until(election.is_leader)
+            if in_lifespan:  # a lone worker would only restart it
+                await stack.enter_async_context(lifespan(aio.Election(**options), follow)(None))
+                await until(lambda: len(election.members()) == 2)
             job = asyncio.create_task(election.run_once("export", 1, export))
             if in_lifespan:
                 await until(lambda: len(failures) > 1)
@@ -117,7 +122,7 @@ def test_a_failing_coroutine_spares_the_job(options, in_lifespan):
     asyncio.run(main())
 
 
-def test_only_a_leader_without_work_is_reported(
+def test_only_a_leader_without_work_is_replaced(
     shared_redis, shared_postgres, shared_etcd, tmp_path, name, caplog
 ):
     places = [
@@ -135,12 +140,9 @@ def test_only_a_leader_without_work_is_reported(
         lacking = [pair(name, place) for place in places]
         for member in [*(it for both in sound for it in both), *(it for _, it in lacking)]:
             pool.submit(member.run, produce)
-        eventually(lambda: caplog.text.count(f"{name}: the leader web lacks") == len(places))
-        for leader, standby in lacking:
-            assert "set its option candidate to false" in standby.job_conflict
-            pool.submit(leader.run, produce)
-        eventually(lambda: not any(standby.job_conflict for _, standby in lacking))
-        assert caplog.text.count("lacks") == len(places)
+        eventually(lambda: all(standby.is_leader() for _, standby in lacking))
+        assert all(leader.is_leader() for leader, _ in sound)
+        assert "lacks" not in caplog.text
         for _, standby in sound:
             assert [member.meta for member in standby.members()] == [{"a": 1}, None]
 

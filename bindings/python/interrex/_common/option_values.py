@@ -110,7 +110,7 @@ def inherited_url() -> str:
 def inherited_namespace() -> str | None:
     """Return $INTERREX_NAMESPACE. The core reads it too, but a queue's register is named here."""
     namespace = os.environ.get("INTERREX_NAMESPACE")
-    if namespace is not None and not _trimmed(namespace, is_name=True):
+    if namespace is not None and not _trimmed(namespace, is_name=False):
         text = "INTERREX_NAMESPACE is set but empty: give it a value, or unset it"
         raise ConfigError(text, "CONFIG")
     return namespace

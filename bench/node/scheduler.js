@@ -55,7 +55,9 @@ async function ours() {
   const { LeaderElectionModule, LeaderElectionService } = need('@interrex/nestjs');
   const { LeaderScheduler } = need('@interrex/nestjs/schedule');
   class Application {}
-  const imports = [LeaderElectionModule.forRoot({ name: 'digests', url, profile: 'fast', candidate: true })];
+  const imports = [
+    LeaderElectionModule.forRoot({ name: 'digests', url, profile: 'fast', candidate: true }),
+  ];
   Module({ imports, providers: [LeaderScheduler] })(Application);
   const app = await NestFactory.createApplicationContext(Application, { logger: false });
   const [service, scheduler] = [app.get(LeaderElectionService), app.get(LeaderScheduler)];

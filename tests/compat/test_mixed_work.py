@@ -72,7 +72,8 @@ def test_a_new_standby_takes_over_for_its_work_and_an_old_one_names_it(store, ol
     assert standby.call("problems") == []
     old.call("close")
     new.call("close")
-    until(lambda it=standby.leading(): it.call("get", "jobConflict") is None)
+    leader = standby.leading()
+    until(lambda: leader.call("get", "jobConflict") is None)
 
 
 def test_different_jobs_beside_an_old_member_are_reported(store, old_tree):

@@ -76,7 +76,8 @@ export class ShortLived {
   /** For an application without an HTTP adapter. */
   async hasNoServer(): Promise<boolean> {
     // A test may have replaced its logger.
-    if (!this.modules || this.tool === 'test' || hasModule(this.modules, 'RootTestModule')) return false;
+    if (!this.modules || this.tool === 'test' || hasModule(this.modules, 'RootTestModule'))
+      return false;
     return this.tool !== undefined || !(await mayBeMicroservice(this.modules));
   }
 

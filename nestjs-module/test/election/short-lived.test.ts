@@ -31,12 +31,19 @@ class AppModule {}
 class CommandRunnerModule {}
 
 const worker: Launch = async (root) => {
-  const app = await NestFactory.createApplicationContext(root, { logger: false, abortOnError: false });
+  const app = await NestFactory.createApplicationContext(root, {
+    logger: false,
+    abortOnError: false,
+  });
   return () => app.close();
 };
 const microservice: Launch = async (root) => {
   const options = { host: '127.0.0.1', port: 0 };
-  const app = await NestFactory.createMicroservice(root, { transport: Transport.TCP, options, logger: false });
+  const app = await NestFactory.createMicroservice(root, {
+    transport: Transport.TCP,
+    options,
+    logger: false,
+  });
   await app.listen();
   return () => app.close();
 };
@@ -103,18 +110,25 @@ describe('a short-lived application', () => {
     return { service, jobs: made[0]!, runs: () => runs };
   }
 
-  const withVariable = (value: string, launch: Launch): Launch => async (root) => {
-    process.env.INTERREX_CANDIDATE = value;
-    try {
-      return await launch(root);
-    } finally {
-      delete process.env.INTERREX_CANDIDATE;
-    }
-  };
+  const withVariable =
+    (value: string, launch: Launch): Launch =>
+    async (root) => {
+      process.env.INTERREX_CANDIDATE = value;
+      try {
+        return await launch(root);
+      } finally {
+        delete process.env.INTERREX_CANDIDATE;
+      }
+    };
 
-  for (const [tool, launch] of [['context', worker], ['command', command]] as const)
+  for (const [tool, launch] of [
+    ['context', worker],
+    ['command', command],
+  ] as const)
     it(`fails its startup as a ${tool} that does not say whether it is a worker`, async () => {
-      const refusal = new RegExp(`has no server, and has leader work in '${name}'.*INTERREX_CANDIDATE=false`);
+      const refusal = new RegExp(
+        `has no server, and has leader work in '${name}'.*INTERREX_CANDIDATE=false`,
+      );
       await assert.rejects(start(launch), refusal);
       await assert.rejects(start(launch, undefined, 'false'), refusal);
       await assert.rejects(startWithGroup(launch), /has leader work in '.*-tenants'/);
@@ -132,12 +146,18 @@ describe('a short-lived application', () => {
     const opened = await start(withVariable('true', shell));
     const { service } = await start(withVariable('true', worker));
     await service.whenLeader();
-    assert.equal(opened.service.members().find(({ id }) => id === opened.service.election.id)?.candidate, false);
+    assert.equal(
+      opened.service.members().find(({ id }) => id === opened.service.election.id)?.candidate,
+      false,
+    );
   });
 
   it("rejects a script's call of a job's method, but not a web tier's", async () => {
     const script = await start(withVariable('false', worker), 'true');
-    await assert.rejects(script.jobs.export(), { code: 'NOT_LEADER', message: /runNow\("export"\)/ });
+    await assert.rejects(script.jobs.export(), {
+      code: 'NOT_LEADER',
+      message: /runNow\("export"\)/,
+    });
     const web = await start(microservice, 'false');
     assert.equal(await web.jobs.export(), undefined);
     assert.deepEqual([script.runs(), web.runs()], [0, 0]);
@@ -201,7 +221,10 @@ describe('a short-lived application', () => {
   }
 
   it('leaves partitions and keys to a worker with candidate: false, and can call their owner', async () => {
-    const [first, second] = [await startWithGroup(command, 'false'), await startWithGroup(worker, 'true')];
+    const [first, second] = [
+      await startWithGroup(command, 'false'),
+      await startWithGroup(worker, 'true'),
+    ];
     await until('the worker has every key', () => second.started.size === KEYS.length);
     for (const key of KEYS) assert.equal(await first.ownerOf(key), second.partitions.id);
     assert.deepEqual([first.partitions.owned(), first.started.size, warnings], [[], 0, []]);

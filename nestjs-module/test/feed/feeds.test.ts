@@ -23,7 +23,12 @@ describe('@FeedQueue', () => {
   afterEach(closeAll);
 
   const optionsOf = (prefix: string) => ({ name: 'work', prefix, connection: { url: server.url } });
-  const place = (name: string) => ({ name, namespace: 'interrex', url: server.url, profile: 'wide' as const });
+  const place = (name: string) => ({
+    name,
+    namespace: 'interrex',
+    url: server.url,
+    profile: 'wide' as const,
+  });
 
   @Injectable()
   class Orders {

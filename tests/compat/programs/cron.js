@@ -38,7 +38,12 @@ for (const name of MARKERS) job(name, '0 0 * * *', async () => finished(), { dis
 Injectable()(Jobs);
 
 class Shop {}
-const election = LeaderElectionModule.forRoot({ name: 'shop', url, timeout: 5000, candidate: true });
+const election = LeaderElectionModule.forRoot({
+  name: 'shop',
+  url,
+  timeout: 5000,
+  candidate: true,
+});
 Module({ imports: [ScheduleModule.forRoot(), election], providers: [Jobs] })(Shop);
 
 async function main() {

@@ -48,7 +48,12 @@ for (const name of MARKERS) job(name, async () => finished(), { disabled: true }
 Injectable()(Jobs);
 
 class Shop {}
-const election = LeaderElectionModule.forRoot({ name: 'shop', url, timeout: 5000, candidate: true });
+const election = LeaderElectionModule.forRoot({
+  name: 'shop',
+  url,
+  timeout: 5000,
+  candidate: true,
+});
 Module({ imports: [ScheduleModule.forRoot(), election], providers: [Jobs] })(Shop);
 
 async function lead(application) {

@@ -25,7 +25,9 @@ Object.defineProperty(
 );
 
 class App {}
-const imports = [LeaderElectionModule.forRoot({ name: 'shop', url, label, timeout: 5000, candidate: true })];
+const imports = [
+  LeaderElectionModule.forRoot({ name: 'shop', url, label, timeout: 5000, candidate: true }),
+];
 Module({ imports, providers: [Prices, LeaderScheduler] })(App);
 
 async function main() {

@@ -38,7 +38,9 @@ for (const name of work) {
 }
 
 class App {}
-const imports = [LeaderElectionModule.forRoot({ name: 'shop', links: 'off', candidate: true, ...options })];
+const imports = [
+  LeaderElectionModule.forRoot({ name: 'shop', links: 'off', candidate: true, ...options }),
+];
 Module({ imports, providers: [Work] })(App);
 
 /** One feed for each type of position, with the positions of its events. */

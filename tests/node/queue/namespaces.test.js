@@ -66,7 +66,10 @@ it('registers have the names that Python gives them', async (t) => {
   for (const { name, namespace, prefix, queue: queueName, resource } of REGISTERS) {
     const queue = onRedis(t, queueName, prefix);
     await queue.waitUntilReady();
-    const on = (url) => resourceOf(new Election({ name, url, namespace: namespace ?? (prefix && 'interrex') }).fence(queue));
+    const on = (url) =>
+      resourceOf(
+        new Election({ name, url, namespace: namespace ?? (prefix && 'interrex') }).fence(queue),
+      );
     assert.deepEqual([redis.url, 'memory:'].map(on), [resource, `${resource}@memory`]);
   }
 });
@@ -77,10 +80,16 @@ for (const copy of ['bullmq-6', 'bull'])
   it(`${copy}: a view or feed of a queue with its own prefix needs a namespace`, (t) => {
     const { feedQueue } = require(copy === 'bull' ? 'interrex/bull' : 'interrex/bullmq');
     const open = (prefix) => closed(t, load(copy).open(freshName('queue'), at(redis), { prefix }));
-    const uses = [(it, queue) => it.fence(queue), (it, queue) => feedQueue(queue, it, { name: 'orders' }, silent)];
+    const uses = [
+      (it, queue) => it.fence(queue),
+      (it, queue) => feedQueue(queue, it, { name: 'orders' }, silent),
+    ];
     const election = (options) => new Election({ name: 'shop', url: redis.url, ...options });
     for (const use of uses) {
-      const refusal = { code: 'CONFIG', message: /prefix is "staging".*its own namespace.*"interrex" keeps/ };
+      const refusal = {
+        code: 'CONFIG',
+        message: /prefix is "staging".*its own namespace.*"interrex" keeps/,
+      };
       assert.throws(() => use(election(), open('staging')), refusal);
       use(election({ namespace: 'interrex' }), open('staging'));
       use(election({ url: 'memory:' }), open('staging'));
@@ -97,7 +106,10 @@ it('INTERREX_NAMESPACE fills the gap of the option', async (t) => {
   const queue = onRedis(t, freshName('queue'), 'own');
   await queue.waitUntilReady();
   assert.equal(resourceOf(staging.fence(queue)), `own:staging/${options.name}`);
-  assert.equal(resourceOf(new Election({ ...options, namespace: 'eu' }).fence(queue)), `own:eu/${options.name}`);
+  assert.equal(
+    resourceOf(new Election({ ...options, namespace: 'eu' }).fence(queue)),
+    `own:eu/${options.name}`,
+  );
   process.env.INTERREX_NAMESPACE = ' ';
   assert.throws(() => new Election(options), /INTERREX_NAMESPACE is set but empty/);
 });

@@ -76,7 +76,9 @@ describe('placement', { concurrency: true }, () => {
         );
       for (const { said } of all)
         assert.deepEqual(
-          said.filter(({ code }) => code !== 'SKIPPED').map(({ message }) => /take turns/.test(message)),
+          said
+            .filter(({ code }) => code !== 'SKIPPED')
+            .map(({ message }) => /take turns/.test(message)),
           [true],
         );
     });
@@ -129,7 +131,12 @@ describe('placement', { concurrency: true }, () => {
       election.every('lagging', 1000, run, { retry: true });
     };
     let isBroken = false;
-    const all = await members(t, {}, program(() => assert.ok(!isBroken)), program(nothing));
+    const all = await members(
+      t,
+      {},
+      program(() => assert.ok(!isBroken)),
+      program(nothing),
+    );
     await acquainted(...all);
     await sleep(2500);
     isBroken = true;

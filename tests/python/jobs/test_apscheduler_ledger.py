@@ -551,7 +551,7 @@ def test_different_jobs_take_turns(member, name):
     eventually(lambda: first.election.jobs())
     second.scheduler.add_job(nothing, id="export", **EVERY_STEP)
     eventually(second.times)
-    assert not first.election.job_conflict and not second.election.job_conflict
+    assert [it.election.job_conflict for it in (first, second)] == [None, None]
 
 
 def test_different_jobs_with_one_schedule_are_a_conflict(member, name):

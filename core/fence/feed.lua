@@ -17,8 +17,8 @@
 --            newer one; 6 and 7 the numbers of seeks and of events to count on from if nothing is stored; 8, if given, the
 --            position that must still be stored.
 --   stop:    4 the reason, 5 the number of seeks at which it was found.
---   write:   4 the expected stamp, 5 the digest of the last event, 6 a reason to stop after it, or ""; then for each item its
---            position, checkpoints and number of jobs, and for each of its jobs the number of the adder, the number of its arguments, and those.
+--   write:   4 the expected stamp, 5 the digest of the last event, 6 a reason to stop after it, or ""; 7 in MessagePack, a list
+--            for each item, with its position, checkpoints and number of jobs, followed by one for each job, as in queue_bulk.lua.
 --            An item with -1 jobs only gives a starting position.
 -- Answers {waiting jobs, stamp, position, election, number of seeks, refused position, cause, number of events, digest, reason
 -- of a stop, number of those events that were starting positions, since when no worker has taken the due jobs, the first
@@ -97,7 +97,8 @@ local function read_checkpoints(most_pages)
 end
 
 -- Why the job was refused, or nil.
-local function add(adder, arguments)
+local function add(arguments)
+    local adder = ADDERS[tonumber(table.remove(arguments))]
     local done, result = pcall(adder[2], adder.keys, arguments)
     if type(result) == 'table' and result.err then
         return result.err
@@ -112,6 +113,7 @@ end
 
 -- Redis has no rollback. So the jobs before a refused one stay, and are counted: the next attempt at that item skips them.
 local function write()
+    local lists = cmsgpack.unpack(ARGV[7])
     -- Only a script's first write can fail for lack of memory.
     redis.call('HSET', key, 'stamp', stamp)
     local at = 5
@@ -122,20 +124,19 @@ local function write()
     local position, refused, added = stored[3], stored[4], tonumber(stored[5])
     local events = tonumber(stored[7]) or 0
     local checkpoints, has_jobs = {}, false
-    at = 7
-    while ARGV[at] do
-        local item, words, count = ARGV[at], ARGV[at + 1], tonumber(ARGV[at + 2])
-        at, has_jobs = at + 3, has_jobs or count > 0
+    at = 1
+    while lists[at] do
+        local item, words, count = lists[at][1], lists[at][2], tonumber(lists[at][3])
+        at, has_jobs = at + 1, has_jobs or count > 0
         for job = 1, count do
-            local last = at + 1 + tonumber(ARGV[at + 1])
-            local cause = (item ~= refused or job > added) and add(ADDERS[tonumber(ARGV[at])], {unpack(ARGV, at + 2, last)})
+            local cause = (item ~= refused or job > added) and add(lists[at])
             if cause then
                 redis.call('HSET', key, 'position', position, 'refused', item, 'added', job - 1, 'cause', cause,
                     'events', events)
                 add_checkpoints(table.concat(checkpoints), position)
                 return
             end
-            at = last + 1
+            at = at + 1
         end
         checkpoints[#checkpoints + 1] = words
         if item ~= position then

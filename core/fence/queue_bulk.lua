@@ -2,7 +2,7 @@
 -- and ADDERS before this text, as for feed.lua.
 --
 -- KEYS: those of each adder.
--- ARGV: for each job the number of its adder, the number of its arguments, and those.
+-- ARGV: 1 in MessagePack, a list for each job: its arguments, and then the number of its adder.
 -- Answers {each job's reply or the text of its error, the numbers of the jobs that failed}.
 local at = 1
 for _, adder in ipairs(ADDERS) do
@@ -11,14 +11,12 @@ for _, adder in ipairs(ADDERS) do
 end
 
 local replies, failed = {}, {}
-at = 1
-while ARGV[at] do
-    local adder, last = ADDERS[tonumber(ARGV[at])], at + 1 + tonumber(ARGV[at + 1])
-    local done, reply = pcall(adder[2], adder.keys, {unpack(ARGV, at + 2, last)})
+for _, arguments in ipairs((cmsgpack.unpack(ARGV[1]))) do
+    local adder = ADDERS[tonumber(table.remove(arguments))]
+    local done, reply = pcall(adder[2], adder.keys, arguments)
     local cause = type(reply) == 'table' and reply.err or (not done and tostring(reply))
     replies[#replies + 1] = cause or reply or false
     failed[#failed + 1] = cause and #replies or nil
-    at = last + 1
 end
 
 -- A client may send a failed call again, as after READONLY. So the call fails only if it has added nothing.

@@ -13,6 +13,7 @@ const { withTexts } = require('../fence/texts.js');
 const tokens = require('../fence/token.js');
 const { withClusterAdvice } = require('../queue/cluster.js');
 const { addersOf } = require('../queue/one-script.js');
+const { pack } = require('../queue/pack.js');
 const { Connection } = require('./connection.js');
 
 /** @import { Token } from '../index.js' */
@@ -169,22 +170,23 @@ class RedisStore {
 
   /** @type {Store['write']} */
   write({ entries, digest, stop }, stamp, expected, token) {
-    /** @type {unknown[]} */
-    const words = ['write', this.#election, stamp, expected, digest, stop];
+    /** @type {unknown[][]} */
+    const lists = [];
     /** @type {string[]} */
     const adders = [];
     const keys = [...this.#keys];
     for (const { position, jobs, isStart, checkpoints = '' } of entries) {
-      words.push(position, checkpoints, isStart ? -1 : jobs.length);
+      lists.push([position, checkpoints, isStart ? -1 : jobs.length]);
       for (const { script, args } of /** @type {Call[]} */ (jobs)) {
         const keyCount = this.#library.scripts.get(script)?.numberOfKeys ?? 0;
         if (!adders.includes(script)) {
           adders.push(script);
           keys.push(...args.slice(0, keyCount)); // a script's keys depend only on the queue
         }
-        words.push(adders.indexOf(script) + 1, args.length - keyCount, ...args.slice(keyCount));
+        lists.push([...args.slice(keyCount), adders.indexOf(script) + 1]);
       }
     }
+    const words = ['write', this.#election, stamp, expected, digest, stop, pack(lists)];
     return this.#send(words, token, adders, keys);
   }
 

@@ -8,6 +8,7 @@ const fences = require('../fence/redis.js');
 const { withTexts } = require('../fence/texts.js');
 const { refusal } = require('../fence/token.js');
 const { LARGE } = require('./bulk.js');
+const { pack } = require('./pack.js');
 
 /** @import { Script } from './scripts.js' */
 /** @typedef {{ registers: string[], token: string }} Proof */
@@ -81,13 +82,11 @@ function sendAsOne(client, scripts, adds) {
   const names = [...keys.keys()].sort(); // Redis keeps each text for good
   const words = names.flatMap((name) => keys.get(name));
   const keyCount = words.length;
-  words.push(adds[0].proof.registers[0]);
-  for (const { name, args } of adds) {
-    const from = keys.get(name)?.length ?? 0;
-    words.push(names.indexOf(name) + 1, args.length - from);
-    for (let at = from; at < args.length; at++) words.push(args[at]);
-  }
-  words.push(adds[0].proof.token);
+  const lists = adds.map(({ name, args }) => [
+    ...args.slice(keys.get(name)?.length),
+    names.indexOf(name) + 1,
+  ]);
+  words.push(adds[0].proof.registers[0], pack(lists), adds[0].proof.token);
   return resultsOf(() => {
     const command = commandOf(client, scripts, names, keyCount);
     return client.runCommand ? client.runCommand(command, words) : client[command](words);

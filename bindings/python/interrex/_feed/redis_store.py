@@ -21,7 +21,7 @@ from interrex._feed.reach import ANSWER_S, silence
 from interrex._feed.state import now_ms
 from interrex._feed.store import Batch, Entry, Extent, Mark, Stored
 from interrex._queue.gate import _refusing
-from interrex._queue.one_script import adders_of
+from interrex._queue.one_script import adders_of, packed
 from interrex._queue.register import encoded
 from interrex._types import Token
 
@@ -119,18 +119,17 @@ class RedisStore:
         return words.decode() if isinstance(words, bytes) else words
 
     async def write(self, batch: Batch, stamp: str, expected: str, token: Token) -> Stored:
-        words: list[object] = ["write", self._election, stamp, expected, batch.digest, batch.stop]
         adders: dict[str, Sequence[str]] = {}  # a script's keys depend only on the queue
-        numbers: dict[str, bytes] = {}
-        # redis-py passes bytes on at once, and takes several times as long for any other type.
+        numbers: dict[str, str] = {}
+        lists: list[Sequence[object]] = []
         for position, jobs, _, is_start, checkpoints in batch.entries:
-            count = b"-1" if is_start else b"%d" % len(jobs)
-            words += (position, checkpoints.encode(), count)
+            lists.append((position, checkpoints, -1 if is_start else len(jobs)))
             for script, keys, args in jobs:
                 if script not in adders:
-                    adders[script], numbers[script] = keys, b"%d" % (len(adders) + 1)
-                words += (numbers[script], b"%d" % len(args), *args)
-        return await self._send(words, token, adders)
+                    adders[script], numbers[script] = keys, str(len(adders) + 1)
+                lists.append((*args, numbers[script]))
+        words = ["write", self._election, stamp, expected, batch.digest, batch.stop]
+        return await self._send([*words, packed(lists)], token, adders)
 
     async def _send(
         self, words: list[object], token: Token | None, adders: Mapping[str, Sequence[str]]

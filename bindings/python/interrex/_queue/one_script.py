@@ -14,12 +14,22 @@ from interrex._queue.bulk import LARGE
 from interrex._queue.outcomes import counted
 
 Proof = Callable[[str], tuple[list[str], str]]  # from a key to the registers and the token
+_TEXT = (str, bytes)
 
 
 def adders_of(scripts: Iterable[tuple[int, str]]) -> str:
     """Return the Lua that makes BullMQ's scripts callable, from their key counts and texts."""
     functions = ",".join(f"{{{count}, function(KEYS, ARGV)\n{lua}\nend}}" for count, lua in scripts)
     return f"local ADDERS = {{{functions}}}\n"
+
+
+def packed(lists: Iterable[Iterable[object]]) -> bytes:
+    """Return many jobs' arguments as one, since ElastiCache Serverless takes only 3,999."""
+    import msgpack  # it comes with BullMQ, which is optional
+
+    texts = [[it if isinstance(it, _TEXT) else str(it) for it in words] for words in lists]
+    result: bytes = msgpack.packb(texts, use_bin_type=False)  # Redis knows no binary type
+    return result
 
 
 class Batch:
@@ -50,10 +60,9 @@ class Batch:
             self._scripts[texts] = self._client.register_script(lua)
         keys = [key for it in texts for key in self._keys[it]]
         (register,), token = self._proof(keys[0])
-        words: list[Any] = []
-        for lua, args in self._adds:
-            words += (texts.index(lua) + 1, len(args), *args)
-        answer: list[list[Any]] = await self._scripts[texts]([*keys, register], [*words, token])
+        numbers = {lua: str(number) for number, lua in enumerate(texts, 1)}
+        jobs = packed((*args, numbers[lua]) for lua, args in self._adds)
+        answer: list[list[Any]] = await self._scripts[texts]([*keys, register], [jobs, token])
         replies, failed = answer
         if failed:
             from redis.exceptions import ResponseError

@@ -25,6 +25,7 @@ static const struct {
     {"queue_feed", irx__sql_queue_feed},
     {"queue_install", irx__sql_queue_install},
     {"queue_locate", irx__sql_queue_locate},
+    {"queue_receipt", irx__lua_queue_receipt},
 };
 
 const char *irx_fence(const char *store)

@@ -3,15 +3,16 @@
 // and the leader's token beside its own keys and arguments. Everything else goes through as it is. It knows no queue:
 // which scripts add, `fence` is told.
 
-const { defineCommand } = require('../common/define-command.js');
 const { configError } = require('../common/error.js');
 const { bindSocketTimeout } = require('../common/socket-timeout.js');
 const fences = require('../fence/redis.js');
 const { refusal } = require('../fence/token.js');
 const { merging } = require('./burst.js');
+const { commandOf } = require('./commands.js');
 const { counted, telling } = require('./duplicates.js');
 const { execute } = require('./execute.js');
 const { sendAsOne } = require('./one-script.js');
+const { Ticket } = require('./receipts.js');
 const { scriptOf, scriptsIn } = require('./scripts.js');
 
 /** Each register repeats the fence's text in a script, and its check for each job. */
@@ -40,12 +41,7 @@ function fence(client, given, stands) {
   // All at once, because a transaction knows only the commands that were defined before it began.
   const define = (count) => {
     commands[count] = new Map();
-    for (const [name, { lua, numberOfKeys }] of scripts) {
-      const command = `${name}:fenced:${count}`;
-      const fenced = Array.from({ length: count }).reduce(fences.before, lua);
-      defineCommand(client, command, { lua: fenced, numberOfKeys: numberOfKeys + count });
-      commands[count].set(name, command);
-    }
+    for (const [name, script] of scripts) commands[count].set(name, commandOf(client, script, count));
   };
   define(1);
 
@@ -58,18 +54,22 @@ function fence(client, given, stands) {
     }
     return { name, args, proof: last, jobs };
   };
-  // The command, and its words: the keys, the registers, the arguments, and the token for each register.
-  const behind = ({ name, args, proof: { registers, token } }) => {
+  // The command and its words.
+  const behind = ({ name, args, proof: { registers, token } }, ticket) => {
     const words = args.toSpliced(scripts.get(name).numberOfKeys, 0, ...registers);
     for (let left = registers.length; left > 0; left--) words.push(token);
+    words.push(ticket.next());
     return [commands[registers.length].get(name), words];
   };
   const sendAlone = async (add) => {
+    const ticket = new Ticket(add.proof.registers);
     try {
-      const [command, words] = behind(add);
+      const [command, words] = behind(add, ticket);
       return await (client.runCommand ? client.runCommand(command, words) : client[command](words));
     } catch (error) {
       throw refusal(error);
+    } finally {
+      ticket.end();
     }
   };
   const asOne = (adds) => sendAsOne(client, scripts, adds);
@@ -102,18 +102,20 @@ function fence(client, given, stands) {
 function transaction(client, kind, given, { scripts, addOf, behind, asOne }) {
   const adds = [];
   const calls = [];
-  let commands, queue, failure;
+  let commands, queue, failure, ticket;
   const run = (name, args) => {
     open();
     calls.push([name, args]);
     queue(name, args);
     return it;
   };
+  // Its adds share a lane, so that a late copy is refused as a whole.
+  const runAdd = (add) => run(...behind(add, (ticket ??= new Ticket(add.proof.registers))));
   const open = () => {
     if (commands) return commands;
     commands = client[adds.length > 0 ? 'multi' : kind](...given);
     queue = scriptsIn(client, commands);
-    for (const add of adds) run(...behind(add));
+    for (const add of adds) runAdd(add);
     return commands;
   };
   // Not every queue waits for each of its commands: what is wrong with one is told at the end, and nothing is sent.
@@ -121,13 +123,13 @@ function transaction(client, kind, given, { scripts, addOf, behind, asOne }) {
     try {
       const next = addOf(name, args, adds[0]?.args[0]);
       adds.push(next);
-      if (commands) run(...behind(next));
+      if (commands) runAdd(next);
     } catch (error) {
       failure ??= error;
     }
     return it;
   };
-  const exec = async (...args) => {
+  const send = async (args) => {
     if (failure) throw failure;
     if (adds.length === 0) return open().exec(...args);
     const sent = !commands && args.length === 0 && asOne(adds);
@@ -138,6 +140,11 @@ function transaction(client, kind, given, { scripts, addOf, behind, asOne }) {
     }
     return results;
   };
+  const exec = (...args) =>
+    send(args).finally(() => {
+      ticket?.end();
+      ticket = undefined;
+    });
   // BullMQ awaits what each add returns, and compares it with 0.
   const own = { exec, then: undefined };
   if (client.runCommand)

@@ -2,13 +2,12 @@
 // Sends several adds as one call of core/fence/queue_bulk.lua. That is as atomic as a transaction and much cheaper, and the
 // client itself recovers from NOSCRIPT and READONLY.
 
-const { createHash } = require('node:crypto');
-const { defineCommand } = require('../common/define-command.js');
-const fences = require('../fence/redis.js');
 const { withTexts } = require('../fence/texts.js');
 const { refusal } = require('../fence/token.js');
 const { LARGE } = require('./bulk.js');
+const { commandOf } = require('./commands.js');
 const { pack } = require('./pack.js');
+const { Ticket } = require('./receipts.js');
 
 /** @import { Script } from './scripts.js' */
 /** @typedef {{ registers: string[], token: string }} Proof */
@@ -35,16 +34,11 @@ function addersOf(scripts) {
 }
 
 /** @param {any} client @param {Map<string, Script>} scripts @param {string[]} names @param {number} keyCount */
-function commandOf(client, scripts, names, keyCount) {
-  const commands = defined.get(client) ?? new Map();
-  const known = commands.get(String(names));
-  if (known) return known;
-  const adders = addersOf(names.flatMap((name) => scripts.get(name) ?? []));
-  const lua = fences.before(adders + texts.lua);
-  const command = `interrex:bulk:${createHash('sha1').update(lua).digest('hex')}`;
-  defineCommand(client, command, { lua, numberOfKeys: keyCount + 1 });
-  defined.set(client, commands.set(String(names), command));
-  return command;
+function bulkCommandOf(client, scripts, names, keyCount) {
+  return defined.getOrInsert(client, new Map()).getOrInsertComputed(String(names), () => {
+    const adders = addersOf(names.flatMap((name) => scripts.get(name) ?? []));
+    return commandOf(client, { lua: adders + texts.lua, numberOfKeys: keyCount }, 1);
+  });
 }
 
 /**
@@ -86,17 +80,18 @@ function sendAsOne(client, scripts, adds) {
     ...args.slice(keys.get(name)?.length),
     names.indexOf(name) + 1,
   ]);
-  words.push(adds[0].proof.registers[0], pack(lists), adds[0].proof.token);
-  return resultsOf(() => {
-    const command = commandOf(client, scripts, names, keyCount);
+  const { registers, token } = adds[0].proof;
+  return resultsOf(new Ticket(registers), (receipt) => {
+    const command = bulkCommandOf(client, scripts, names, keyCount);
+    words.push(registers[0], pack(lists), token, receipt);
     return client.runCommand ? client.runCommand(command, words) : client[command](words);
   });
 }
 
-/** @param {() => Promise<[unknown[], number[]]>} send */
-async function resultsOf(send) {
+/** @param {Ticket} ticket @param {(receipt: string) => Promise<[unknown[], number[]]>} send */
+async function resultsOf(ticket, send) {
   try {
-    const [replies, failed] = await send();
+    const [replies, failed] = await send(ticket.next());
     /** @type {[Error | null, unknown][]} */
     const results = replies.map((reply) => [null, reply]);
     for (const job of failed) results[job - 1] = [new ReplyError(String(replies[job - 1])), null];
@@ -105,6 +100,8 @@ async function resultsOf(send) {
     // ioredis attaches the command, and a log would then show the data of every job.
     Reflect.deleteProperty(Object(error), 'command');
     throw refusal(error);
+  } finally {
+    ticket.end();
   }
 }
 

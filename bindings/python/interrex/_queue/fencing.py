@@ -11,7 +11,7 @@ import functools
 import re
 import sys
 import weakref
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, NamedTuple
 
 from interrex import fence
@@ -23,6 +23,7 @@ from interrex._queue.gate import Add, Gate, _refusing
 from interrex._queue.one_script import Batch, in_one_script
 from interrex._queue.outcomes import counted, telling
 from interrex._queue.postgres import PostgresFence, is_postgres
+from interrex._queue.receipts import Ticket, once
 from interrex._types import Token
 
 ADDING = "_interrex_adding"
@@ -44,20 +45,34 @@ def _proof(gate: Gate, key: str) -> tuple[list[str], str]:
     return list(map(_key, resources)), token
 
 
-async def _execute(known: weakref.ref[Any], *args: Any, **options: Any) -> list[Any]:
+async def _execute(
+    known: weakref.ref[Any], end: Callable[[], object], *args: Any, **options: Any
+) -> list[Any]:
     transaction: Any = known()
-    return list(map(counted, await type(transaction).execute(transaction, *args, **options)))
+    try:
+        return list(map(counted, await type(transaction).execute(transaction, *args, **options)))
+    finally:
+        del transaction.execute, transaction._interrex_call  # it may be used again
+        end()
 
 
-def _queue_in(transaction: Any, script: Any, keys: Sequence[str], args: Iterable[Any]) -> Any:
-    """Send a script's text with its first use: inside EXEC, NOSCRIPT would tear a flow."""
-    sent: set[str] = vars(transaction).setdefault("_interrex_sent", set())
-    if not sent:
-        transaction.execute = functools.partial(_execute, weak_ref(transaction))
+def _queue_in(
+    transaction: Any, script: Any, keys: Sequence[str], args: Iterable[Any], registers: list[str]
+) -> Any:
+    """Send a script's text with its first use: inside EXEC, NOSCRIPT would tear a flow.
+
+    The adds share a lane, so that a late copy is refused as a whole.
+    """
+    if "_interrex_call" not in vars(transaction):
+        ticket = Ticket(registers)
+        transaction._interrex_call = ticket, set()
+        end = weakref.finalize(transaction, ticket.end)  # a bad job leaves it unexecuted
+        transaction.execute = functools.partial(_execute, weak_ref(transaction), end)
+    ticket, sent = transaction._interrex_call
     if script.sha in sent:
-        return transaction.evalsha(script.sha, len(keys), *keys, *args)
+        return transaction.evalsha(script.sha, len(keys), *keys, *args, ticket.next())
     sent.add(script.sha)
-    return transaction.eval(script.script, len(keys), *keys, *args)
+    return transaction.eval(script.script, len(keys), *keys, *args, ticket.next())
 
 
 class _RedisFence:
@@ -83,10 +98,7 @@ class _RedisFence:
 
         @functools.cache
         def behind(registers: int) -> Any:
-            text = lua
-            for _ in range(registers):
-                text = fence.redis.before(text)
-            return self._client.register_script(text)
+            return self._client.register_script(once(lua, registers))
 
         async def run(keys: Sequence[str], args: Iterable[Any] = (), client: Any = None) -> Any:
             if isinstance(client, Batch):
@@ -95,8 +107,12 @@ class _RedisFence:
             script, tokens = behind(len(registers)), [token] * len(registers)
             keys, args = [*keys, *registers], [*args, *tokens]
             if hasattr(client, "scripts"):
-                return _queue_in(client, script, keys, args)
-            return counted(await _refusing(script(keys, args, client)))
+                return _queue_in(client, script, keys, args, registers)
+            ticket = Ticket(registers)
+            try:
+                return counted(await _refusing(script(keys, [*args, ticket.next()], client)))
+            finally:
+                ticket.end()
 
         run.script = original  # type: ignore[attr-defined]  # as on the original, for feeds
         return run

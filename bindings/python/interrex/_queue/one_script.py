@@ -9,9 +9,10 @@ import copy
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import Any, Self
 
-from interrex import _interrex, fence
+from interrex import _interrex
 from interrex._queue.bulk import LARGE
 from interrex._queue.outcomes import counted
+from interrex._queue.receipts import Ticket, once
 
 Proof = Callable[[str], tuple[list[str], str]]  # from a key to the registers and the token
 _TEXT = (str, bytes)
@@ -56,14 +57,18 @@ class Batch:
         texts = tuple(sorted(self._keys))  # Redis keeps each combination for good
         if texts not in self._scripts:
             adders = adders_of((len(self._keys[it]), it) for it in texts)
-            lua = fence.redis.before(f"{adders}{_interrex.fence('queue_bulk')}")
+            lua = once(f"{adders}{_interrex.fence('queue_bulk')}", registers=1)
             self._scripts[texts] = self._client.register_script(lua)
         keys = [key for it in texts for key in self._keys[it]]
-        (register,), token = self._proof(keys[0])
+        registers, token = self._proof(keys[0])
         numbers = {lua: str(number) for number, lua in enumerate(texts, 1)}
         jobs = packed((*args, numbers[lua]) for lua, args in self._adds)
-        answer: list[list[Any]] = await self._scripts[texts]([*keys, register], [jobs, token])
-        replies, failed = answer
+        ticket = Ticket(registers)
+        try:
+            args = [jobs, token, ticket.next()]
+            replies, failed = await self._scripts[texts]([*keys, *registers], args)
+        finally:
+            ticket.end()
         if failed:
             from redis.exceptions import ResponseError
 

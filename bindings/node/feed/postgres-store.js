@@ -7,6 +7,7 @@ const { refusal } = require('../common/arguments.js');
 const { configError } = require('../common/error.js');
 const { withTexts } = require('../fence/texts.js');
 const { print } = require('../fence/token.js');
+const { guardOf } = require('../queue/bypass.js');
 const { overlay } = require('../queue/overlay.js');
 const { Database, fill } = require('../queue/postgres-database.js');
 const { ANSWER_MS } = require('./reach.js');
@@ -82,12 +83,13 @@ class PostgresStore {
     const register = `${key}:${encodeURIComponent(election)}${suffix}`;
     this.#common = { key, register, election, queue: queue.name, maxWaiting, checksWorkers };
     this.#database = new Database(directly(backend), mayCreate);
-    const recording = overlay(backend, {
+    const own = {
       run: record,
       query: () => Promise.reject(unsupported()),
       toBatchEntry: (/** @type {unknown[]} */ ...args) =>
         withoutDefaults(backend.toBatchEntry(...args)),
-    });
+    };
+    const recording = overlay(backend, own, guardOf(() => true));
     // The prototype's, because the queue may be a view, whose own method is fenced.
     this.#addBulk = Object.getPrototypeOf(queue).addBulk.bind(
       Object.create(queue, { backend: { value: recording } }),

@@ -5,6 +5,7 @@
 
 const { versionAdvice } = require('../common/borrowed.js');
 const { configError } = require('../common/error.js');
+const { guardOf } = require('./bypass.js');
 const { fence: fenceClient } = require('./client.js');
 const { CLAIMING, Gate, onRedis } = require('./gate.js');
 const { overlay } = require('./overlay.js');
@@ -14,7 +15,6 @@ const { keptRepeatable, keptScheduler } = require('./schedule.js');
 
 /** @import { Fenced, Methods, Sign } from './gate-types.js' */
 
-const MAJORS = [5, 6];
 // Those that any version has to have.
 const ADDING = [
   'addStandardJob',
@@ -30,14 +30,12 @@ const ADDS = /^(add(?!Log\b)|updateJobScheduler|updateRepeatableJob)/;
 function unknown(why, connection) {
   const advice = connection ? `. ${versionAdvice('bullmq', connection.packageVersion)}` : '';
   return configError(
-    `the queue can't be fenced: ${why}. Fencing supports BullMQ ${MAJORS.join(' and ')} on Redis, and 6 on PostgreSQL${advice}`,
+    `the queue can't be fenced: ${why}. Fencing supports BullMQ 5 and 6 on Redis, and 6 on PostgreSQL${advice}`,
   );
 }
 
 /** The adding scripts of the very copy of BullMQ that the connection is of: name -> { lua, numberOfKeys }. @param {any} connection */
 function scriptsOf(connection) {
-  const major = Number.parseInt(connection.packageVersion, 10);
-  if (!MAJORS.includes(major)) throw unknown(`its version is ${connection.packageVersion}`);
   const scripts = new Map([CLAIMING]);
   /** @param {string} name @param {any} definition */
   const defineCommand = (name, definition) => ADDS.test(name) && scripts.set(name, definition);
@@ -126,12 +124,12 @@ function gateOnRedis(base, election) {
   return gate;
 }
 
-/** @param {any} base @param {any} election */
-function gateOnPostgres({ backend }, election) {
-  const store = new PostgresFence(backend, () => gate, election[MAY_CREATE]);
+/** @param {any} base @param {any} election @param {any} queue */
+function gateOnPostgres({ backend }, election, queue) {
+  const store = new PostgresFence(queue.backend, () => gate, election[MAY_CREATE]);
   /** @type {Gate} */
   const gate = new Gate(election, store);
-  Object.defineProperties(backend, Object.getOwnPropertyDescriptors(store.methods()));
+  Object.defineProperties(backend, Object.getOwnPropertyDescriptors(store.methods(backend)));
   return gate;
 }
 
@@ -155,15 +153,20 @@ const recognizes = (queue) =>
   isPostgres(queue.backend) ||
   typeof (queue.backend ?? queue).connection?.packageVersion === 'string';
 
-/** An overlay of each part that fencing changes, and of each that keeps a client. @param {any} queue */
-function overlayOf(queue) {
+/** An overlay of each part that fencing changes, and of each that keeps a client. @param {any} queue @param {() => boolean} isAdding */
+function overlayOf(queue, isAdding) {
   const { backend } = queue;
-  if (isPostgres(backend)) return overlay(queue, { backend: overlay(backend) });
-  const connection = overlay((backend ?? queue).connection);
+  const guard = guardOf(isAdding);
+  if (isPostgres(backend)) {
+    const waitUntilReady = () => backend.connection.waitUntilReady();
+    const connection = overlay(backend.connection, { waitUntilReady }, guard);
+    return overlay(queue, { backend: overlay(backend, { connection }, guard) });
+  }
+  const connection = overlay((backend ?? queue).connection, {}, guard);
   if (backend) {
-    const inner = overlay(backend.queue);
+    const inner = overlay(backend.queue, {}, guard);
     Object.defineProperty(inner, 'client', { get: () => connection.client });
-    return overlay(queue, { backend: overlay(backend, { connection, queue: inner }) });
+    return overlay(queue, { backend: overlay(backend, { connection, queue: inner }, guard) });
   }
   const queues = queue.queues instanceof Map && { queues: new Map() };
   return overlay(queue, { ...queues, connection, scripts: queue.scripts });
@@ -191,8 +194,13 @@ function fence(queue, election) {
     throw unknown(
       'it is not a Queue or FlowProducer with job schedulers, as those of BullMQ 5.34 or newer are',
     );
-  const base = overlayOf(queue);
-  const gate = (isPostgres(queue.backend) ? gateOnPostgres : gateOnRedis)(base, election);
+  /** @type {Gate | undefined} */
+  let made;
+  const base = overlayOf(queue, () => made?.awaitsWrite ?? false);
+  const gate = isPostgres(queue.backend)
+    ? gateOnPostgres(base, election, queue)
+    : gateOnRedis(base, election);
+  made = gate;
   if (!isQueue) return { gate, base, methods: FLOW_PRODUCER, flowsOf: flowsBehind(gate) };
   shareSchedulers(base, queue);
   return { gate, base, methods: QUEUE, scheduleOf };

@@ -7,14 +7,17 @@
  *
  * @param {any} original
  * @param {object} [own]
+ * @param {(key: string | symbol, value: unknown) => void} [check] - sees each value that is read from the original itself
  * @returns {any}
  */
-function overlay(original, own = {}) {
+function overlay(original, own = {}, check = undefined) {
   const shared = new Proxy(Object.create(Object.getPrototypeOf(original)), {
     get(inherited, key, receiver) {
       const found = Object.getOwnPropertyDescriptor(original, key);
       if (!found) return Reflect.get(inherited, key, receiver);
-      return found.get ? found.get.call(receiver) : found.value;
+      if (found.get) return found.get.call(receiver);
+      check?.(key, found.value);
+      return found.value;
     },
     set: (_, key, value) => Reflect.set(original, key, value),
     has: (_, key) => key in original,

@@ -4,6 +4,7 @@
 
 const { configError } = require('../common/error.js');
 const { withTexts } = require('../fence/texts.js');
+const { unsupported } = require('./bypass.js');
 const { overlay } = require('./overlay.js');
 const { Database, fill, passing } = require('./postgres-database.js');
 
@@ -30,10 +31,6 @@ const JOB = /\{"queue":"(?:[^"\\]|\\.)*","id":"?((?:[^"\\]|\\.)*)/g;
 /** @param {any} backend */
 const isPostgres = (backend) =>
   typeof backend?.schema === 'string' && typeof backend.connection?.pool?.query === 'function';
-
-/** @param {string} why */
-const unsupported = (why) =>
-  configError(`this queue adds jobs in an unsupported way, so none was added: ${why}`);
 
 /** BullMQ's command as a subquery. @param {string} sql */
 function queryOf(sql) {
@@ -67,7 +64,7 @@ class PostgresFence {
   /** @type {Map<string, { fences: string[], text: string }>} By BullMQ's command. */
   #texts = new Map();
 
-  /** @param {any} backend @param {() => Gate} gate @param {boolean} mayCreate */
+  /** @param {any} backend - the queue's own @param {() => Gate} gate @param {boolean} mayCreate */
   constructor(backend, gate, mayCreate) {
     if (['run', 'query', 'addFlow'].some((name) => typeof backend[name] !== 'function'))
       throw configError(
@@ -75,17 +72,13 @@ class PostgresFence {
       );
     /** @type {string} */
     this.prefix = backend.schema;
-    this.#plain = overlay(backend, {
-      run: backend.run,
-      query: backend.query,
-      addFlow: backend.addFlow,
-    });
+    this.#plain = backend;
     this.#gate = gate;
     this.#database = new Database(this.#plain, mayCreate);
   }
 
-  /** The methods that take the place of the backend's. */
-  methods() {
+  /** The methods that take the place of the backend's. @param {any} guarded - the overlay that gets them */
+  methods(guarded) {
     const plain = this.#plain;
     const fenced = Object.fromEntries(
       ADDING.map((it) => [it, overlay(plain, { query: this.#send.bind(this, it) })]),
@@ -104,11 +97,11 @@ class PostgresFence {
       if (this.#gate().awaitsWrite) throw unsupported('it sends a query that has no name');
       return plain.query(...args);
     };
-    const flows = overlay(plain, { run });
+    const plainAddFlow = guarded.addFlow;
     /** BullMQ turns this error into results, which addBulk ignores. @param {unknown[]} args */
     const addFlow = async (...args) => {
       /** @type {[Error | null, unknown][]} */
-      const results = await flows.addFlow(...args);
+      const results = await plainAddFlow.apply(guarded, args);
       const error = results.find(([failed]) => failed)?.[0];
       if (error) throw error;
       return results;

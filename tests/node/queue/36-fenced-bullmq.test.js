@@ -235,17 +235,14 @@ it('without the fence a leader that was stopped adds when it wakes up', async (t
   assert.ok(doubled > 0 && stale > 0, `${doubled} doubled, ${stale} stale`);
 });
 
-it('a version that is not known is refused, and so is one that adds otherwise', async (t) => {
+it('a version is refused for lacking a script, and never for its number', async (t) => {
   const leader = await leading(t, { name: freshName(), url: server.url });
   const queue = new (load('bullmq-5').library.Queue)('unknown', { connection });
   t.after(() => queue.close());
   await queue.waitUntilReady(); // close() would interrupt what BullMQ asks as it connects
   await (await queue.client).ping();
   const CONFIG = { code: 'CONFIG' };
-  const { packageVersion } = queue.connection;
   queue.connection.packageVersion = '7.0.0';
-  assert.throws(() => leader.fence(queue), { ...CONFIG, message: /version is 7\.0\.0/ });
-  queue.connection.packageVersion = packageVersion;
   const { loadCommands } = queue.connection;
   queue.connection.loadCommands = () => {};
   assert.throws(() => leader.fence(queue), {

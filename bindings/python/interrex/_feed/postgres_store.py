@@ -21,6 +21,7 @@ from interrex._feed.item import Jobs
 from interrex._feed.postgres_connection import PostgresConnection
 from interrex._feed.state import now_ms
 from interrex._feed.store import Batch, Entry, Extent, Mark, Stored
+from interrex._queue.bypass import confined
 from interrex._queue.gate import _refusing
 from interrex._queue.postgres_database import Database, Needs, filled
 from interrex._queue.register import encoded
@@ -74,8 +75,7 @@ class PostgresStore:
         backend = SimpleNamespace(schema=schema, connection=connection)
         self._database = Database(backend, may_create=may_create)
         recording = copy.copy(queue)
-        recording.backend = copy.copy(queue.backend)
-        recording.backend._run, recording.backend.connection = _record, None
+        recording.backend = confined(queue.backend, _run=_record)
         # The class's, because the queue may be a view, whose own method is fenced.
         self._add_bulk = functools.partial(type(queue).addBulk, recording)
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import copy
 import functools
-import re
 import sys
 import weakref
 from collections.abc import Callable, Iterable, Sequence
@@ -19,8 +18,10 @@ from interrex._common.weak import weak_ref
 from interrex._errors import ConfigError
 from interrex._member.base import BaseElection
 from interrex._queue.adding import Adding
+from interrex._queue.bulk import LARGE
+from interrex._queue.bypass import ADDS, Closed, add_through, confined, unsupported
 from interrex._queue.gate import Add, Gate, _refusing
-from interrex._queue.one_script import Batch, in_one_script
+from interrex._queue.one_script import Batch
 from interrex._queue.outcomes import counted, telling
 from interrex._queue.postgres import PostgresFence, is_postgres
 from interrex._queue.receipts import Ticket, once
@@ -28,8 +29,6 @@ from interrex._types import Token
 
 ADDING = "_interrex_adding"
 _REQUIRED = ("addStandardJob", "addDelayedJob", "addPrioritizedJob", "addParentJob")
-# Scripts of later versions whose names begin like this add too; a log is no job.
-_ADDS = re.compile(r"add(?!Log$)|updateJobScheduler")
 
 
 def library() -> Any:
@@ -56,6 +55,12 @@ async def _execute(
         end()
 
 
+async def _execute_unfenced(known: weakref.ref[Any], *_: object, **__: object) -> list[Any]:
+    if len(known() or ()) > 0:
+        raise unsupported("its transaction has no fenced script")
+    return []
+
+
 def _queue_in(
     transaction: Any, script: Any, keys: Sequence[str], args: Iterable[Any], registers: list[str]
 ) -> Any:
@@ -80,17 +85,41 @@ class _RedisFence:
 
     def __init__(self, backend: Any, prefix: str) -> None:
         self._commands = backend.connection.commands
-        self._backend = backend
+        self._backend, self._plain = backend, copy.copy(backend)
         self._client = backend.connection.conn
         self.prefix = prefix
 
     def install(self, gate: Gate) -> None:
         # Each producer has its own table of scripts, even on a shared client.
-        for name in filter(_ADDS.match, list(self._commands)):
+        for name in filter(ADDS.match, list(self._commands)):
             self._commands[name] = self._fenced(gate, name, self._commands[name].script)
-        if hasattr(self._backend, "addJobs"):
-            proof = functools.partial(_proof, gate)
-            self._backend.addJobs = in_one_script(self._backend, proof)
+        in_transaction = self._confined(self._transaction)
+        add_through(self._backend, in_transaction)
+        if not hasattr(in_transaction, "addJobs"):
+            return
+        scripts: dict[tuple[str, ...], Any] = {}
+        proof = functools.partial(_proof, gate)
+        in_one_script = self._confined(lambda *_, **__: Batch(self._client, scripts, proof))
+
+        def add_jobs(jobs: Sequence[Any], *args: Any, **options: Any) -> Any:
+            # Redis answers other clients with BUSY during a long script.
+            adding = in_one_script if 0 < len(jobs) <= LARGE else in_transaction
+            return adding.addJobs(jobs, *args, **options)
+
+        self._backend.addJobs = add_jobs
+
+    def _confined(self, pipeline: Callable[..., Any]) -> Any:
+        """Return a backend that has the fenced scripts, and these pipelines for them."""
+        backend, client = self._plain, Closed("conn", pipeline=pipeline)
+        connection = confined(backend.connection, commands=self._commands, conn=client)
+        scripts = confined(backend.scripts, commands=self._commands, redisConnection=connection)
+        return confined(backend, connection=connection, scripts=scripts)
+
+    def _transaction(self, *args: Any, **options: Any) -> Any:
+        transaction = self._client.pipeline(*args, **options)
+        # The first fenced script replaces this.
+        transaction.execute = functools.partial(_execute_unfenced, weak_ref(transaction))
+        return transaction
 
     def _fenced(self, gate: Gate, name: str, original: str) -> Add:
         """Return what BullMQ calls in place of one of its scripts that add."""

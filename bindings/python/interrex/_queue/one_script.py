@@ -5,12 +5,10 @@ That is as atomic as a transaction and much cheaper, and redis-py itself recover
 
 from __future__ import annotations
 
-import copy
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Self
 
 from interrex import _interrex
-from interrex._queue.bulk import LARGE
 from interrex._queue.outcomes import counted
 from interrex._queue.receipts import Ticket, once
 
@@ -75,31 +73,3 @@ class Batch:
             text = replies[failed[0] - 1]
             raise ResponseError(text.decode(errors="replace") if isinstance(text, bytes) else text)
         return list(map(counted, replies))
-
-
-class _Client:
-    """The queue's client, as BullMQ's ``addJobs`` gets it."""
-
-    def __init__(self, client: Any, proof: Proof) -> None:
-        self._client = client
-        self._proof = proof
-        self._scripts: dict[tuple[str, ...], Any] = {}
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self._client, name)
-
-    def pipeline(self, *_: object, **__: object) -> Batch:
-        return Batch(self._client, self._scripts, self._proof)
-
-
-def in_one_script(backend: Any, proof: Proof) -> Callable[[Sequence[Any]], Awaitable[Any]]:
-    """Return what takes the place of a fenced backend's ``addJobs``."""
-    in_transaction, batching = backend.addJobs, copy.copy(backend)
-    batching.connection = copy.copy(backend.connection)
-    batching.connection.conn = _Client(backend.connection.conn, proof)
-
-    async def add_jobs(jobs: Sequence[Any]) -> Any:
-        # Redis answers other clients with BUSY during a long script.
-        return await (batching.addJobs if 0 < len(jobs) <= LARGE else in_transaction)(jobs)
-
-    return add_jobs

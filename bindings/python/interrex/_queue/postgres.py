@@ -14,6 +14,7 @@ from typing import Any
 
 from interrex import fence
 from interrex._errors import ConfigError
+from interrex._queue.bypass import add_through, confined, unsupported
 from interrex._queue.gate import Gate, _refusing
 from interrex._queue.outcomes import note_duplicates
 from interrex._queue.postgres_database import Database, filled, passing
@@ -35,17 +36,12 @@ def is_postgres(queue: Any) -> bool:
     return isinstance(conninfo, str) and isinstance(getattr(backend, "schema", None), str)
 
 
-def _unsupported(why: str) -> ConfigError:
-    text = f"this queue adds jobs in an unsupported way, so none was added: {why}"
-    return ConfigError(text, "CONFIG")
-
-
 @functools.lru_cache(16)
 def _query_of(sql: str) -> str:
     """Return BullMQ's command as a subquery."""
     query = re.sub(r"(?m)^--.*\n", "", sql).strip().removesuffix(";")
     if not query.startswith("SELECT") or ";" in query:
-        raise _unsupported("its command is not a single query")
+        raise unsupported("its command is not a single query")
     return query
 
 
@@ -96,10 +92,11 @@ class PostgresFence:
             if command in _ADDING:
                 return await fenced[command]._run(command, params, *args, **options)
             if _MAY_ADD.match(command) or (gate.awaits_write() and not _READS.match(command)):
-                raise _unsupported(f"its command {command} is unknown")
+                raise unsupported(f"its command {command} is unknown")
             return await plain._run(command, params, *args, **options)
 
         self._backend._run = run
+        add_through(self._backend, confined(self._backend))
 
     async def claim(self, resource: str, token: Token) -> None:
         await self._send("queue_claim", "", (), resource, fence.print(token))

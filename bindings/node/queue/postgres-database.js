@@ -2,6 +2,7 @@
 // The SQL fence, the procedure interrex_run and the feeds' tables in a queue's database: finds them, creates what is missing, and
 // sends queries that use them. A query never goes without the fence, and its arguments never become part of its text.
 
+const { hash } = require('node:crypto');
 const { configError } = require('../common/error.js');
 const { withTexts } = require('../fence/texts.js');
 const { refusal } = require('../fence/token.js');
@@ -19,6 +20,8 @@ const texts = withTexts(
 );
 /** The SQLSTATEs of an undefined function, table and row type. */
 const UNDEFINED = ['42883', '42P01', '42704'];
+/** Those of a prepared statement that is missing, is there already, or has changed its result. */
+const UNPREPARED = ['26000', '42P05', '0A000'];
 const NO_SCHEMA = '3F000';
 const DENIED = '42501';
 const SERIALIZATION_FAILURE = '40001';
@@ -51,6 +54,8 @@ class Database {
   #mayCreate;
   /** @type {Promise<Found> | undefined} */
   #finding;
+  /** @type {Map<string, string> | null} Of the prepared statements, by their texts. Null if the server does not keep them. */
+  #names = new Map();
 
   /** @param {any} backend - BullMQ's, unfenced @param {boolean} mayCreate */
   constructor(backend, mayCreate) {
@@ -60,7 +65,20 @@ class Database {
 
   /** Sends one statement, whose result must fit in a socket's buffer. @param {Query} query @param {unknown[]} params */
   query(query, params) {
-    return this.#send('fence', ({ fences }) => this.#backend.query(query(fences), params));
+    return this.#send('fence', ({ fences }) => this.#prepared(query(fences), params));
+  }
+
+  /** Planning takes longer than the fence. A pooler may not keep the statement, which then fails without effect. @param {string} text @param {unknown[]} params */
+  async #prepared(text, params) {
+    const name = this.#names?.getOrInsertComputed(text, () => `interrex_${hash('sha1', text)}`);
+    if (!name) return this.#backend.query(text, params);
+    try {
+      return await this.#backend.query({ name, text }, params);
+    } catch (/** @type {any} */ error) {
+      if (!UNPREPARED.includes(error?.code)) throw error;
+      this.#names = null;
+      return this.#backend.query(text, params);
+    }
   }
 
   /**

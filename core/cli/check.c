@@ -46,7 +46,8 @@ static int name_feeds(const cli_checked *c, cli_names *names)
     /* It still counts as no-leader, because the store may have lost or removed the election. */
     const char *election = irx__view_of(c->election)->settings.name;
     if (names->listed && !cli_names_have(names, election) && cli_sight(c->election).term == 0) {
-        cli_say("the store has no election named \"%s\"; interrex list shows those that it has",
+        cli_say("the store has no election named \"%s\"; interrex list shows those that it has. "
+                "If the application has a namespace, pass it with --namespace",
                 election);
     }
     return names->out_of_memory ? CLI_INTERNAL : CLI_DONE;

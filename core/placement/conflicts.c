@@ -11,8 +11,8 @@ static const char *remedy_for_jobs(irx__conflict conflict)
 {
     switch (conflict) {
     case IRX__CONFLICT_ALIKE:
-        return "Give each program its own election name. Jobs take turns only if their schedules "
-               "are known and differ";
+        return "Give each program its own election name. A job takes no turns if its schedule is "
+               "unknown, or is that of another candidate's job, which may be its other name";
     case IRX__CONFLICT_UNANSWERED:
         return "The leader gives it no turn, as during a long run or on version 0.10. Give each "
                "program its own election name";

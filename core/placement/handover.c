@@ -7,6 +7,7 @@
 
 enum {
     HOLD_RUNS_AFTER_MS = 30000, /* most runs end by themselves, and delay no other */
+    SETTLES_MS = 10000,         /* an idle member that is elected has handed on by then */
     WAIT_LEAST_MS = 60000,
     WAIT_MOST_MS = 3600000,
     WAIT_SHARE = 4,       /* of the time for which work has failed everywhere */
@@ -171,12 +172,32 @@ irx_move irx__placement_judge_failure(irx__placement *placement, const irx__plac
     return facts->has_run ? IRX_MOVE_AFTER_JOBS : IRX_MOVE_NOW;
 }
 
+/* ---- where it went --------------------------------------------------------------------------- */
+
+bool irx__placement_has_strayed(irx__placement *placement, const irx__placement_facts *facts)
+{
+    irx__handover_state *handover = &placement->handover;
+    if (handover->at_ms == 0 || !facts->may_take_over) {
+        return false;
+    }
+    if (irx_id_equal(facts->leader, handover->asker) && IRX__RULE(PLACEMENT_ARRIVED)) {
+        *handover = (irx__handover_state){};
+    } else if (handover->term == 0 || facts->now_ms < handover->at_ms + SETTLES_MS) {
+        handover->term = facts->term;
+    }
+    return handover->term == facts->term && IRX__RULE(PLACEMENT_RECLAIMS);
+}
+
 /* ---- the moment ------------------------------------------------------------------------------ */
 
-static void move_between_runs(const irx__placement_facts *facts, int64_t holds_from_ms,
-                              irx__placement_plan *plan)
+static void move_between_runs(irx__placement *placement, const irx__placement_facts *facts,
+                              int64_t holds_from_ms, irx__placement_plan *plan)
 {
     plan->hands_over = !facts->has_run || IRX__LEFT_OUT(PLACEMENT_BETWEEN_RUNS);
+    if (plan->hands_over) {
+        placement->handover = (irx__handover_state){
+            .at_ms = facts->now_ms, .asker = plan->is_requested ? plan->successor : (irx_id){}};
+    }
     plan->holds_runs =
         !irx__placement_awaits(plan, facts, holds_from_ms) && IRX__RULE(PLACEMENT_HOLDS_RUNS);
 }
@@ -188,10 +209,11 @@ void irx__placement_lead(irx__placement *placement, const irx__placement_facts *
         placement->led_term = facts->term;
         placement->elected_ms = facts->now_ms;
         placement->requested_ms = 0;
+        placement->handover = (irx__handover_state){};
     }
     if (placement->owed_term == facts->term) {
         plan->successor = successor_for_failure(placement, facts);
-        move_between_runs(facts, placement->owed_ms + HOLD_RUNS_AFTER_MS, plan);
+        move_between_runs(placement, facts, placement->owed_ms + HOLD_RUNS_AFTER_MS, plan);
         return;
     }
     const irx_member *asker = next_rival(facts, (wanted){.has_asked = true});
@@ -205,7 +227,7 @@ void irx__placement_lead(irx__placement *placement, const irx__placement_facts *
     placement->requested_ms = placement->requested_ms > 0 ? placement->requested_ms : facts->now_ms;
     plan->successor = asker->session;
     plan->is_requested = true;
-    move_between_runs(facts, placement->requested_ms + facts->patience_ms, plan);
+    move_between_runs(placement, facts, placement->requested_ms + facts->patience_ms, plan);
 }
 
 irx__placement_plan irx__placement_owe(irx__placement *placement, const irx__placement_facts *facts)

@@ -95,6 +95,13 @@ typedef struct irx__failure_state {
     bool leader_failed;  /* at the last look */
 } irx__failure_state;
 
+/* This member's last handover, which a successor that has died or frozen leaves to whoever is next. */
+typedef struct irx__handover_state {
+    int64_t at_ms; /* 0: there is none to follow */
+    irx_id asker;  /* none: it was for failed work */
+    uint64_t term; /* the last that has resulted from it */
+} irx__handover_state;
+
 /* All zero at first. */
 typedef struct irx__placement {
     irx__missing_work missing;
@@ -102,6 +109,7 @@ typedef struct irx__placement {
     irx__request_state request;
     irx_id asked; /* the leader that this member has replaced for its work, or is about to */
     irx__failure_state failures;
+    irx__handover_state handover;
     uint64_t led_term;
     int64_t elected_ms;
     int64_t requested_ms; /* since when a standby has asked this leader; 0: none does */

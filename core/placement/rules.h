@@ -21,6 +21,8 @@ bool irx__placement_would_hand_back(const irx__placement *placement,
 /* handover.c */
 void irx__placement_lead(irx__placement *placement, const irx__placement_facts *facts,
                          irx__placement_plan *plan);
+/* Does another member lead through this one's handover, without having asked for it? */
+bool irx__placement_has_strayed(irx__placement *placement, const irx__placement_facts *facts);
 void irx__placement_watch_failures(irx__placement *placement, const irx__placement_facts *facts);
 
 #endif

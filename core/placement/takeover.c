@@ -154,6 +154,14 @@ static verdict judge_work(const irx__placement_facts *facts, const irx_member *l
     return (verdict){.takes_over = IRX__RULE(PLACEMENT_TAKES_OVER)};
 }
 
+/* The work that ran before a handover goes before that of a member which has only happened to be next. */
+static void reclaim(verdict *found)
+{
+    if (found->conflict == IRX__CONFLICT_WORK || found->conflict == IRX__CONFLICT_JOBS) {
+        *found = (verdict){.takes_over = true};
+    }
+}
+
 /* ---- the request ----------------------------------------------------------------------------- */
 
 /* A tick can wait for the leader's runs. Supervised work is not being done meanwhile. */
@@ -229,9 +237,14 @@ void irx__placement_stand_by(irx__placement *placement, const irx__placement_fac
         placement->request = (irx__request_state){};
     }
     compare_work(placement, facts, leader, plan);
-    const verdict jobs = judge_jobs(placement, facts, leader, plan->difference);
-    const verdict work =
+    verdict jobs = judge_jobs(placement, facts, leader, plan->difference);
+    verdict work =
         leader && placement->missing.is_confirmed ? judge_work(facts, leader, plan) : (verdict){};
+    if (irx__placement_has_strayed(placement, facts) && !is_preferred(facts, leader)) {
+        reclaim(&jobs);
+        reclaim(&work);
+        plan->compares_jobs |= work.takes_over;
+    }
     plan->job_conflict = jobs.conflict;
     plan->work_conflict = work.conflict;
     if (has_lacked_for_long(&placement->lack, facts, plan) && !placement->missing.is_confirmed) {

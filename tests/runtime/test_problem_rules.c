@@ -428,6 +428,22 @@ static void notes_outlast_a_restart_and_ignore_a_deploy(void **state)
     assert_string_equal(notes_at(300000, 1, loss), "none");
 }
 
+static void a_conflict_that_is_found_again_under_each_leader_becomes_a_problem(void **state)
+{
+    (void)state;
+    irx__row_notes notes = {0}, once = {0}, due;
+    for (int64_t ms = 0; ms < 70000; ms += 5000) {
+        const irx__note_facts facts = {ms, T + ms, 0};
+        irx__row_notes_set(&notes, IRX__NOTE_CONFLICT, "", ms % 10000 == 0, &facts);
+        irx__row_notes_advance(&notes, &facts, &due);
+        assert_string_equal(notes_at(ms, 0, notes), ms < 60000 ? "none" : "job-conflict");
+    }
+    assert_string_equal(notes_at(85000, 0, notes), "none");
+    irx__row_notes_set(&once, IRX__NOTE_CONFLICT, "", true, &(irx__note_facts){0, T, 0});
+    irx__row_notes_set(&once, IRX__NOTE_CONFLICT, "", false, &(irx__note_facts){59000, T, 0});
+    assert_string_equal(notes_at(60000, 0, once), "none");
+}
+
 /* Advances a member's stall, and keeps the words of its row. Returns the time of its next turn. */
 static int64_t write_stall(irx__work_list *row, irx__stall *stall, bool is_stalled, int64_t ms)
 {
@@ -577,6 +593,8 @@ int main(void)
         cmocka_unit_test_setup(partitions_may_move, reset),
         cmocka_unit_test_setup(a_remedy_quotes_names_and_has_no_credentials, reset),
         cmocka_unit_test_setup(notes_outlast_a_restart_and_ignore_a_deploy, reset),
+        cmocka_unit_test_setup(a_conflict_that_is_found_again_under_each_leader_becomes_a_problem,
+                               reset),
         cmocka_unit_test_setup(only_a_lasting_stall_is_a_problem, reset),
         cmocka_unit_test_setup(a_stall_is_reported_for_each_member_until_it_is_gone, reset),
         cmocka_unit_test_setup(notes_stay_within_their_room, reset),

@@ -169,6 +169,36 @@ static void a_frozen_member_s_request_costs_one_move(void **state)
     assert_int_equal(count_moves(), 1);
 }
 
+static void a_leadership_that_misses_the_standby_which_asked_comes_back(void **state)
+{
+    (void)state;
+    const program thirds[] = {{.work = C}, {.work = C, .is_old = true}, {.jobs = C}};
+    for (size_t i = 0; i < sizeof thirds / sizeof *thirds; i++) {
+        BEGIN({.work = A}, {.work = A | B}, thirds[i]);
+        schedule(2, SECONDS(10), STEP_MS);
+        while (w.members[1].requested_term == 0) {
+            run_for(STEP_MS);
+        }
+        w.members[1].is_frozen = true;
+        run_for(SECONDS(30));
+        assert_int_equal(w.leader, 0);
+        run_for(MINUTES(5));
+        assert_int_equal(count_moves(), 2);
+    }
+}
+
+static void a_leadership_that_has_arrived_is_not_taken_back(void **state)
+{
+    (void)state;
+    BEGIN({.jobs = A}, {.jobs = B}, {.work = A, .jobs = B});
+    schedule(0, SECONDS(10), STEP_MS);
+    schedule(1, SECONDS(15), STEP_MS);
+    run_for(MINUTES(2));
+    const int moves = count_moves();
+    run_for(MINUTES(5));
+    assert_true(w.leader == 2 && count_moves() == moves);
+}
+
 /* ---- failed work ----------------------------------------------------------------------------- */
 
 static void work_that_fails_everywhere_moves_once_a_minute_for_each_member(void **state)
@@ -247,6 +277,22 @@ static void failed_work_moves_only_to_a_member_that_has_all_work(void **state)
     w.members[3].is_poked = true;
     run_for(SECONDS(45));
     assert_true(w.leader == 3 && w.moves[FOR_FAILURE] == 1 && count_moves() == 1);
+}
+
+static void failed_work_that_reaches_a_member_without_it_comes_back(void **state)
+{
+    (void)state;
+    for (int is_old = 0; is_old < 2; is_old++) {
+        BEGIN({.work = A}, {.work = B, .is_old = is_old}, {.work = A});
+        run_for(SECONDS(20));
+        w.members[2].is_frozen = true;
+        w.members[0].program.broken = A;
+        while (w.leader != 1 && w.now_ms < MINUTES(5)) {
+            run_for(STEP_MS);
+        }
+        assert_int_equal(w.leader, 1);
+        assert_in_range(time_to_resume(0), 0, SECONDS(15));
+    }
 }
 
 static void a_member_that_joins_is_tried_at_once(void **state)
@@ -447,11 +493,14 @@ int main(void)
         cmocka_unit_test(frequent_jobs_do_not_starve_a_third),
         cmocka_unit_test(work_that_only_brief_leaders_lack_is_reported),
         cmocka_unit_test(a_frozen_member_s_request_costs_one_move),
+        cmocka_unit_test(a_leadership_that_misses_the_standby_which_asked_comes_back),
+        cmocka_unit_test(a_leadership_that_has_arrived_is_not_taken_back),
         cmocka_unit_test(work_that_fails_everywhere_moves_once_a_minute_for_each_member),
         cmocka_unit_test(a_standby_s_wait_grows_too),
         cmocka_unit_test(a_standby_that_recovers_has_the_work_within_two_minutes),
         cmocka_unit_test(the_wait_is_short_again_once_the_work_has_run),
         cmocka_unit_test(failed_work_moves_only_to_a_member_that_has_all_work),
+        cmocka_unit_test(failed_work_that_reaches_a_member_without_it_comes_back),
         cmocka_unit_test(a_member_that_joins_is_tried_at_once),
         cmocka_unit_test(a_leadership_that_comes_back_by_an_exit_moves_on_at_once),
         cmocka_unit_test(failed_work_moves_between_two_runs_of_a_lagging_job),

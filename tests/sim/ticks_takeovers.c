@@ -263,6 +263,22 @@ static void jobs_take_turns_unless_one_may_be_another_s_new_name(void **state)
     assert_true(!f.plan.takes_turn && f.conflict.code == IRX_ECONFLICT);
 }
 
+static void a_job_takes_no_turn_while_a_third_member_may_have_it_by_another_name(void **state)
+{
+    (void)state;
+#define OTHERS                                                                                     \
+    "{'b':{'rule':'s','outcome':'none','by':9},"                                                   \
+    "'old':{'rule':'r','dueMs':%lld,'outcome':'none','by':7}%s}"
+    char page[256];
+    snprintf(page, sizeof page, OTHERS, (long long)f.facts.wall_ms, "");
+    assert_false(takes_turn(page, "r"));
+    pass_time(20000);
+    assert_true(f.plan.takes_turn);
+    snprintf(page, sizeof page, OTHERS, (long long)f.facts.wall_ms,
+             ",'a':{'rule':'r','outcome':'none','by':8}");
+    assert_true(takes_turn(page, "r"));
+}
+
 static void a_standby_without_jobs_finds_those_of_the_leader_on_request(void **state)
 {
     (void)state;
@@ -456,6 +472,7 @@ int run_takeover_cases(void)
         CASE(a_standby_withdraws_a_job_without_a_write),
         CASE(a_conflict_names_the_jobs_of_both_sides),
         CASE(jobs_take_turns_unless_one_may_be_another_s_new_name),
+        CASE(a_job_takes_no_turn_while_a_third_member_may_have_it_by_another_name),
         CASE(a_standby_without_jobs_finds_those_of_the_leader_on_request),
         CASE(a_conflict_needs_evidence_that_the_standby_lacks_a_job),
         CASE(a_conflict_ends_when_either_side_has_the_other_s_jobs),

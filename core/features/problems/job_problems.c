@@ -305,11 +305,12 @@ void irx__judge_job(irx__problems *list, const irx__problem_facts *facts, const 
     job j = {.list = list, .facts = facts, .name = name, .record = record};
     /* Just after an election, a standby may still turn out to have the job. */
     if (record->is_retired && record->is_unscheduled && facts->removed) {
-        irx__problems_add(facts->removed, IRX__REMOVED_JOB, name, record->at_ms,
-                          IRX__GUARDED_REMEDY(&facts->place, "jobs", "--reset", name),
-                          "No instance has the job \"%s\" any more. The command deletes its "
-                          "record, with its history and any pause.",
-                          name);
+        irx__problems_add(
+            facts->removed, IRX__REMOVED_JOB, name, record->at_ms,
+            IRX__GUARDED_REMEDY(&facts->place, "jobs", "--reset", name),
+            "The leader no longer has the job \"%s\". If it was removed on "
+            "purpose, the command deletes its record, with its history and any pause.",
+            name);
     }
     if (record->is_retired || irx__pause_is_on(record, facts->now_ms)) {
         return;

@@ -131,6 +131,15 @@ void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const
         }
         break;
     case IRX__NOTE_LACKING:
+        if (!note->name[0]) {
+            irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
+                              IRX__REMEDY(place, "members"),
+                              "The leader may lack supervised work of %s, whose log has the "
+                              "details. Give each program its own election name, or all "
+                              "candidates the same work. The command lists the members.",
+                              label);
+            break;
+        }
         irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
                           IRX__REMEDY(place, "members"),
                           "The leader lacks the supervised work \"%s\" of %s, so nobody runs it. "
@@ -142,8 +151,8 @@ void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const
     case IRX__NOTE_CONFLICT:
         irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
                           IRX__REMEDY(place, "jobs"),
-                          "The candidates schedule different jobs, so some cannot run. Their logs "
-                          "say why they cannot take turns. Give each program its own election "
+                          "A candidate has jobs that the leader lacks, so they cannot run. Its log "
+                          "says why it cannot take over. Give each program its own election "
                           "name, or all candidates the same work. The command names the jobs that "
                           "differ.");
         break;

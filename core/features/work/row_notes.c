@@ -71,6 +71,7 @@ static irx__row_note fresh_note(uint8_t kind, const char *name, const irx__note_
 static void count_cause(irx__row_note *note, bool begins, const irx__note_facts *facts)
 {
     if (begins) {
+        note->has_recurred |= note->causes == 0 && note->ended_ms > 0;
         note->causes++;
         note->term = facts->term;
     } else if (note->causes > 0) {
@@ -146,6 +147,11 @@ void irx__waiting_notes_free(irx__waiting_note *waiting)
     }
 }
 
+static bool is_conflict(const irx__row_note *note)
+{
+    return note->kind == IRX__NOTE_LACKING || note->kind == IRX__NOTE_CONFLICT;
+}
+
 static int64_t end_of(const irx__row_note *note, uint64_t term)
 {
     if (note->causes > 0) {
@@ -156,13 +162,20 @@ static int64_t end_of(const irx__row_note *note, uint64_t term)
         const bool has_moved = term == 0 || term != note->term;
         return note->ended_ms + (has_moved ? IRX__MOVED_NOTED_MS : IRX__RECOVERED_NOTED_MS);
     }
+    if (is_conflict(note) && term == 0) {
+        return note->ended_ms + IRX__CONFLICT_KEPT_MS;
+    }
     return note->kind == IRX__NOTE_LOSS ? note->ended_ms + IRX__LOSS_NOTED_MS : 0;
 }
 
 static int64_t start_of(const irx__row_note *note)
 {
-    const bool is_conflict = note->kind == IRX__NOTE_LACKING || note->kind == IRX__NOTE_CONFLICT;
-    return is_conflict ? note->began_ms + IRX__CONFLICT_NOTED_AFTER_MS : 0;
+    if (!is_conflict(note)) {
+        return 0;
+    }
+    /* One that has ended is shown only if it keeps coming back, as while others take turns. */
+    const bool is_over = note->causes == 0 && !note->has_recurred;
+    return is_over ? INT64_MAX : note->began_ms + IRX__CONFLICT_NOTED_AFTER_MS;
 }
 
 int64_t irx__row_notes_advance(irx__row_notes *notes, const irx__note_facts *facts,
@@ -180,7 +193,7 @@ int64_t irx__row_notes_advance(irx__row_notes *notes, const irx__note_facts *fac
         notes->items[notes->count++] = note;
         if (facts->now_ms >= start_of(&note)) {
             due->items[due->count++] = note;
-        } else {
+        } else if (start_of(&note) < change_ms) {
             change_ms = start_of(&note);
         }
         wake_ms = change_ms < wake_ms ? change_ms : wake_ms;

@@ -20,6 +20,7 @@ enum {
     IRX__NOTES_MAX = 8,
     IRX__NOTE_NAME_MAX = 64,
     IRX__CONFLICT_NOTED_AFTER_MS = 60000, /* candidates differ during a rolling deploy */
+    IRX__CONFLICT_KEPT_MS = 20000,        /* it has to be found again under each leader */
     IRX__RECOVERED_NOTED_MS = 10000,      /* the work may fail again */
     IRX__MOVED_NOTED_MS = 45000,          /* it may fail on the next leader too */
     IRX__LOSS_NOTED_MS = 300000,          /* a monitor has to see it */
@@ -38,6 +39,7 @@ typedef struct irx__row_note {
     uint64_t term; /* of the leadership in which the last one began */
     int64_t began_ms;
     int64_t ended_ms;
+    bool has_recurred; /* it has begun again after its end */
 } irx__row_note;
 
 typedef struct irx__row_notes {

@@ -151,7 +151,7 @@ async function startCluster(t) {
 
 it('in Redis Cluster the register is on the slot of the queue, by the hash tag of its prefix or name', async (t) => {
   const nodes = await startCluster(t);
-  const leader = await leading(t, { name: freshName(), url: server.url });
+  const leader = await leading(t, { name: freshName(), url: server.url, namespace: 'shop' });
   for (const copy of ['bullmq-6', 'bullmq-5', 'bull']) {
     const { open, subpath } = load(copy);
     const fencing = require(subpath);
@@ -179,7 +179,7 @@ it('in Redis Cluster the register is on the slot of the queue, by the hash tag o
         return election.fence(queue);
       };
       const queue = queueOf(leader);
-      const paused = queueOf(frozenAt(leader));
+      const paused = queueOf(frozenAt(leader, 'shop'));
       assert.ok((await queue.add('job', {})).id);
       await paused.addBulk([{ name: 'job', data: {} }]);
       await leadAgain(leader);

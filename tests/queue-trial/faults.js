@@ -1,5 +1,5 @@
 'use strict';
-// The faults, and their seeded order. Each producer is deposed in each way, each fault of the store strikes alone, and two rounds
+// The faults, and their seeded order. Each producer is deposed in each way and meets each fault of its requests, each fault of the store strikes alone, and two rounds
 // have one of each kind at once.
 
 const { setTimeout: sleep } = require('node:timers/promises');
@@ -27,6 +27,45 @@ const OF_STORE = {
   'the store restarts': (site) => site.cut(() => site.store.restart()),
   'the scripts are flushed': (site) => site.store.flushScripts(),
 };
+
+/** Each strikes the calls that `add` begins, on the leader's connections. */
+const OF_REQUESTS = {
+  'loses its replies': async (site, leader, add) => {
+    leader.proxy.dropRepliesFrom('call');
+    const calls = await add();
+    await site.cut(() => leader.proxy.restore());
+    return calls;
+  },
+  'sends requests that arrive after their second copies': async (site, leader, add) => {
+    leader.proxy.hold();
+    const calls = await add();
+    let deliver;
+    await site.cut(() => (deliver = leader.proxy.strand()));
+    await site.ended(calls);
+    await site.added();
+    await deliver();
+    return calls;
+  },
+  'loses its replies, and is deposed before it asks again': async (site, leader, add) => {
+    leader.proxy.dropRepliesFrom('call');
+    const calls = await add();
+    await site.lead(1 - leader.slot);
+    await site.cut(() => leader.proxy.restore());
+    return calls;
+  },
+};
+
+async function duringRequests(site, slot, strike, flushes) {
+  const leader = await site.lead(slot);
+  await site.withoutTraffic(async () => {
+    const add = async () => {
+      const calls = await site.addInEveryWay(leader);
+      if (flushes) await site.store.flushScripts?.();
+      return calls;
+    };
+    await site.ended(await strike(site, leader, add));
+  });
+}
 
 /** The leader's adds reach the store only after its successor's first, so nothing but the fence can stop them. */
 async function depose(site, slot, how, meanwhile) {
@@ -63,6 +102,13 @@ function planFaults(site, random) {
     ...site.producers.flatMap(({ slot }) => [
       ...ofLeader.map((how) => deposing(slot, how)),
       deposing(slot, random.pick(...ofLeader), random.pick(...ofStore)),
+      ...Object.entries(OF_REQUESTS).map(([what, strike]) => {
+        const flushes = random.chance(0.5);
+        return {
+          title: `${site.producers[slot].language} ${what}${flushes ? ', and the scripts are flushed' : ''}`,
+          run: () => duringRequests(site, slot, strike, flushes),
+        };
+      }),
     ]),
     ...ofStore.map((title) => {
       const afterMs = random.below(30);

@@ -3,6 +3,8 @@
 //
 //   order   no job of a former leader follows one of its successor in a queue
 //   lost    what a call reported as added exists
+//   double  no job exists twice, although none has an id of its own
+//   ids     a call returns the ids of its jobs
 //   ghost   what the fence or the view refused does not exist
 //   torn    a bulk, a chunk or a flow exists as a whole or not at all
 //   stuck   every call ends, unless its producer was killed
@@ -25,15 +27,16 @@ function misplaced(jobs) {
   });
 }
 
-/** `found` is the number of the call's jobs that exist. */
-function faultsOf({ size, chunk = size, outcome, isOrphan, wasCut, followsCut }, found) {
+/** `jobs` are those of the call that exist, and `found` is their number without doubles. */
+function faultsOf({ size, chunk = size, outcome, isOrphan, followsCut }, jobs, found) {
   const { error, code, added = error ? 0 : size } = outcome ?? { added: 0 };
   const isRefused = REFUSALS.includes(code);
   const hasCause = (followsCut && LOST_CONNECTION.test(error)) || LOST_SCRIPT.test(error);
   return {
     lost: found < added,
-    // A client repeats a call whose reply was cut off, and the repetition alone may be refused.
-    ghost: isRefused && found > added + (wasCut ? chunk : 0),
+    double: jobs.length > found,
+    ids: Boolean(outcome?.ids) && jobs.some(({ id, at }) => id !== outcome.ids[at]),
+    ghost: isRefused && found > added,
     torn: found !== size && found % chunk !== 0,
     stuck: !outcome && !isOrphan,
     noise: Boolean(error) && !isRefused && !hasCause,
@@ -45,17 +48,19 @@ function judge({ calls, queues, crashes, warnings }) {
   const findings = {
     order: [...new Set(queues.flatMap(misplaced))],
     lost: [],
+    double: [],
+    ids: [],
     ghost: [],
     torn: [],
     stuck: [],
     noise: [...crashes, ...warnings.filter((text) => FALSE_WARNING.test(text))],
   };
-  const jobsOf = new Map(calls.map(({ id }) => [id, new Set()]));
-  for (const { call, at } of queues.flat()) jobsOf.get(call).add(at);
+  const jobsOf = Map.groupBy(queues.flat(), ({ call }) => call);
   for (const call of calls) {
-    const found = jobsOf.get(call.id).size;
-    for (const [kind, applies] of Object.entries(faultsOf(call, found)))
-      if (applies) findings[kind].push(JSON.stringify({ ...call, found }));
+    const jobs = jobsOf.get(call.id) ?? [];
+    const found = new Set(jobs.map(({ at }) => at)).size;
+    for (const [kind, applies] of Object.entries(faultsOf(call, jobs, found)))
+      if (applies) findings[kind].push(JSON.stringify({ ...call, found }).slice(0, 500));
   }
   return findings;
 }

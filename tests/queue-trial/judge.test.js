@@ -17,8 +17,10 @@ const CASES = {
   'a missing bulk': [{ outcome: {} }, [], ['lost']],
   'a missing chunk': [{ chunk: 2, outcome: { ...FENCED, added: 2 } }, [], ['lost']],
   'a refused bulk that exists': [{ outcome: FENCED }, [1, 1, 1, 1], ['ghost']],
-  'a refused repetition': [{ outcome: FENCED, wasCut: true }, [1, 1, 1, 1], []],
-  'two unreported chunks': [{ chunk: 2, outcome: FENCED, wasCut: true }, [1, 1, 1, 1], ['ghost']],
+  'a doubled bulk': [{ outcome: {} }, [1, 1, 1, 1, 1, 1, 1, 1], ['double']],
+  'the right ids': [{ outcome: { ids: ['0', '1', '2', '3'] } }, [1, 1, 1, 1], []],
+  'the ids of other jobs': [{ outcome: { ids: ['4', '5', '6', '7'] } }, [1, 1, 1, 1], ['ids']],
+  'an unreported chunk': [{ chunk: 2, outcome: FENCED }, [1, 1], ['ghost']],
   "half of a killed producer's bulk": [{ isOrphan: true }, [1, 1], ['torn']],
   "a killed producer's first chunk": [{ chunk: 2, isOrphan: true }, [1, 1], []],
   'a call without an end': [{}, [], ['stuck']],
@@ -33,7 +35,7 @@ for (const [title, [call, terms, expected]] of Object.entries(CASES))
   it(`${title}: ${expected.join() || 'accepted'}`, () => {
     const findings = judge({
       calls: [{ id: 'c', size: 4, ...call }],
-      queues: [terms.map((term, at) => ({ call: 'c', at, term }))],
+      queues: [terms.map((term, at) => ({ call: 'c', id: String(at), at: at % 4, term }))],
       crashes: [],
       warnings: [],
     });

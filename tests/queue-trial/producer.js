@@ -67,11 +67,12 @@ async function make(call) {
   const jobs = Array.from({ length: size }, (_, at) => ({
     name: 'job',
     data: { call: id, at },
-    opts: { jobId: `${id}-${at}`.padEnd(padding, 'x') },
+    opts: padding ? { jobId: `${id}-${at}`.padEnd(padding, 'x') } : {},
   }));
   try {
-    await METHODS[method](jobs, call);
-    print({ id });
+    const added = await METHODS[method](jobs, call);
+    const all = added.job ? [added, ...added.children].map(({ job }) => job) : [added].flat();
+    print({ id, ids: all.map((job) => String(job.id)) });
   } catch (error) {
     print({ id, error: String(error), code: error.code, added: error.added?.length });
   }

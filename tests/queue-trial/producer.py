@@ -20,7 +20,8 @@ HOST, PORT = "127.0.0.1", SETTINGS["port"]
 
 
 def report(**line):
-    os.write(1, f"{json.dumps(line)}\n".encode())  # one write, because other threads log
+    sys.stdout.buffer.write(f"{json.dumps(line)}\n".encode())  # one write, because other threads log
+    sys.stdout.buffer.flush()
 
 
 class Reporter(logging.Handler):
@@ -58,23 +59,29 @@ def methods_of(election):
     }
 
 
+def jobs_in(result):
+    if isinstance(result, dict):
+        return [node["job"] for node in (result, *result["children"])]
+    return result if isinstance(result, list) else [result]
+
+
 async def make(method, call):
-    name = call["id"]
+    name, padding = call["id"], call.get("padding")
     jobs = [
         {
             "name": "job",
             "data": {"call": name, "at": at},
-            "opts": {"jobId": f"{name}-{at}".ljust(call.get("padding", 0), "x")},
+            "opts": {"jobId": f"{name}-{at}".ljust(padding, "x")} if padding else {},
         }
         for at in range(call["size"])
     ]
     try:
-        await method(jobs, call)
+        result = await method(jobs, call)
     except Exception as error:
         code, added = getattr(error, "code", None), getattr(error, "added", ())
         report(id=name, error=f"{type(error).__name__}: {error}", code=code, added=len(added))
     else:
-        report(id=name)
+        report(id=name, ids=[str(job.id) for job in jobs_in(result)])
 
 
 async def resign(election):

@@ -28,7 +28,6 @@ class Site {
   #crashes = [];
   #warnings = [];
   #hasTraffic = false;
-  #isCutting = false;
   #hasCut = false;
   #t;
   #setup;
@@ -134,7 +133,7 @@ class Site {
   #add(producer, way) {
     const calls = this.#ways[way]().map((shape) => {
       const call = { id: `call-${this.#calls.length}`, way, language: producer.language, ...shape };
-      this.#calls.push(Object.assign(call, { wasCut: this.#isCutting, followsCut: this.#hasCut }));
+      this.#calls.push(Object.assign(call, { followsCut: this.#hasCut }));
       producer.calls.set(call.id, call);
       return call;
     });
@@ -187,11 +186,9 @@ class Site {
 
   /** Runs a fault that breaks connections, so that replies can get lost. */
   async cut(fault) {
-    this.#isCutting = this.#hasCut = true;
-    for (const call of this.#calls.filter(isOpen))
-      Object.assign(call, { wasCut: true, followsCut: true });
+    this.#hasCut = true;
+    for (const call of this.#calls.filter(isOpen)) call.followsCut = true;
     await fault();
-    this.#isCutting = false;
   }
 
   /** Has each producer succeed in every way, and returns the record. */

@@ -6,7 +6,7 @@ const { Redis, load } = require('../node/queues/libraries.js');
 const { startPostgres } = require('../node/support/postgres.js');
 const { startRedis } = require('../node/support/redis.js');
 
-const jobOf = (data, opts) => ({ ...data, term: opts.interrex?.term });
+const jobOf = (id, data, opts) => ({ ...data, id, term: opts.interrex?.term });
 
 /** Bull has no events, and all its jobs wait. */
 async function idsIn(redis, queue, copy) {
@@ -33,9 +33,9 @@ async function onRedis(t, copy) {
       try {
         const ids = await idsIn(redis, queue, copy);
         const reads = ids.map((id) => ['hmget', `bull:${queue}:${id}`, 'data', 'opts']);
-        return (await redis.pipeline(reads).exec())
-          .filter(([, [data]]) => data !== null)
-          .map(([, [data, opts]]) => jobOf(JSON.parse(data), JSON.parse(opts)));
+        return (await redis.pipeline(reads).exec()).flatMap(([, [data, opts]], at) =>
+          data === null ? [] : jobOf(ids[at], JSON.parse(data), JSON.parse(opts)),
+        );
       } finally {
         redis.disconnect();
       }
@@ -61,8 +61,8 @@ async function onPostgres(t, copy) {
       const client = new Client(server.url);
       await client.connect();
       try {
-        const text = 'SELECT data, opts FROM bullmq.job WHERE queue = $1 ORDER BY arrival';
-        return (await client.query(text, [queue])).rows.map(({ data, opts }) => jobOf(data, opts));
+        const text = 'SELECT id, data, opts FROM bullmq.job WHERE queue = $1 ORDER BY arrival';
+        return (await client.query(text, [queue])).rows.map((it) => jobOf(it.id, it.data, it.opts));
       } finally {
         await client.end();
       }

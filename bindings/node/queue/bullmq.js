@@ -158,9 +158,9 @@ function overlayOf(queue, isAdding) {
   const { backend } = queue;
   const guard = guardOf(isAdding);
   if (isPostgres(backend)) {
-    const waitUntilReady = () => backend.connection.waitUntilReady();
-    const connection = overlay(backend.connection, { waitUntilReady }, guard);
-    return overlay(queue, { backend: overlay(backend, { connection }, guard) });
+    const ready = (/** @type {any} */ part) => ({ waitUntilReady: () => part.waitUntilReady() });
+    const connection = overlay(backend.connection, ready(backend.connection), guard);
+    return overlay(queue, { backend: overlay(backend, { connection, ...ready(backend) }, guard) });
   }
   const connection = overlay((backend ?? queue).connection, {}, guard);
   if (backend) {

@@ -263,6 +263,32 @@ it('it goes on after its connections were reset, and so does the refusal', async
   await assert.rejects(former.add('job', {}), FENCED);
 });
 
+it('an add whose reply is lost rejects, and is not sent again', async (t) => {
+  const proxy = await startProxy(t, server.port);
+  const [leader, near] = [await leaderOf(t), queueOf(t)];
+  const url = Object.assign(new URL(server.url), { port: proxy.port }).href;
+  const far = closed(t, new Queue(near.name, optionsOf(url), createPostgresBackend));
+  await leader.fence(far).add('first', {});
+  proxy.dropRepliesFrom('marked');
+  const adding = leader.fence(far).add('marked', {});
+  await until(async () => (await countOf(near)) === 2, 'the database has run the add');
+  proxy.restore();
+  await assert.rejects(adding, /Connection terminated|ECONNRESET/);
+  await leader.fence(far).add('last', {});
+  assert.equal(await countOf(near), 3);
+});
+
+it('an add is prepared, and is stored once if the connection has lost that statement', async (t) => {
+  const [leader, queue] = [await leaderOf(t), queueOf(t)];
+  const { pool } = queue.backend.connection;
+  const prepared = async () => (await pool.query('SELECT FROM pg_prepared_statements')).rowCount;
+  await leader.fence(queue).add('job', {});
+  assert.equal(await prepared(), 1);
+  await pool.query('DEALLOCATE ALL'); // as a pooler's next server has
+  for (const _ of [1, 2]) await leader.fence(queue).add('job', {});
+  assert.deepEqual([await countOf(queue), await prepared()], [3, 0]);
+});
+
 it('with the database 50 ms away, no add in flight follows a job of the successor', async (t) => {
   const url = new URL(server.url);
   url.port = (await startProxy(t, Number(url.port), 25)).port;

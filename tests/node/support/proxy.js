@@ -10,6 +10,8 @@ async function startProxy(t, port, delayMs = 0) {
   const pass = (action) => (held ? held.push(action) : send(action));
   const sockets = new Set();
   const subscriptions = new Set();
+  const pairs = new Map();
+  const stranded = new WeakSet();
   let stuck = new Set();
   let silent = false;
   let trigger = null;
@@ -18,6 +20,8 @@ async function startProxy(t, port, delayMs = 0) {
   let requests = 0;
   const server = net.createServer((near) => {
     const far = net.connect(port, '127.0.0.1');
+    pairs.set(near, far);
+    near.on('close', () => pairs.delete(near));
     near.on('data', (data) => /SUBSCRIBE\r|LISTEN "/.test(String(data)) && subscriptions.add(near));
     near.on('data', () => ++requests % resetEvery === 0 && near.resetAndDestroy());
     near.on('data', (data) => watcher?.(data));
@@ -33,7 +37,7 @@ async function startProxy(t, port, delayMs = 0) {
       from.on('error', () => {});
       from.on('close', () => {
         sockets.delete(from);
-        pass(() => to.destroy());
+        if (!stranded.has(to)) pass(() => to.destroy());
       });
     }
   });
@@ -53,6 +57,17 @@ async function startProxy(t, port, delayMs = 0) {
     release: () => {
       held.forEach(send);
       held = null;
+    },
+    /** Ends `hold` by resetting the clients. What they have sent arrives only when the result is called, which resolves once it was answered. */
+    strand: () => {
+      const [late, fars] = [held, [...pairs.values()]];
+      held = null;
+      for (const [near, far] of pairs) (stranded.add(far), near.destroy());
+      return async () => {
+        late.forEach((action) => action());
+        const open = fars.filter((far) => !far.destroyed);
+        await Promise.all(open.map((far) => new Promise((done) => far.end().on('close', done))));
+      };
     },
     /** From now on nothing passes, in either direction. */
     silence: () => (silent = true),

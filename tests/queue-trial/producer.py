@@ -20,7 +20,8 @@ HOST, PORT = "127.0.0.1", SETTINGS["port"]
 
 
 def report(**line):
-    sys.stdout.buffer.write(f"{json.dumps(line)}\n".encode())  # one write, because other threads log
+    # One write, because other threads log.
+    sys.stdout.buffer.write(f"{json.dumps(line)}\n".encode())
     sys.stdout.buffer.flush()
 
 

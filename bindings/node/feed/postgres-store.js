@@ -89,7 +89,11 @@ class PostgresStore {
       toBatchEntry: (/** @type {unknown[]} */ ...args) =>
         withoutDefaults(backend.toBatchEntry(...args)),
     };
-    const recording = overlay(backend, own, guardOf(() => true));
+    const recording = overlay(
+      backend,
+      own,
+      guardOf(() => true),
+    );
     // The prototype's, because the queue may be a view, whose own method is fenced.
     this.#addBulk = Object.getPrototypeOf(queue).addBulk.bind(
       Object.create(queue, { backend: { value: recording } }),

@@ -194,13 +194,12 @@ function fence(queue, election) {
     throw unknown(
       'it is not a Queue or FlowProducer with job schedulers, as those of BullMQ 5.34 or newer are',
     );
-  /** @type {Gate | undefined} */
-  let made;
-  const base = overlayOf(queue, () => made?.awaitsWrite ?? false);
+  let isAdding = () => false;
+  const base = overlayOf(queue, () => isAdding());
   const gate = isPostgres(queue.backend)
     ? gateOnPostgres(base, election, queue)
     : gateOnRedis(base, election);
-  made = gate;
+  isAdding = () => gate.awaitsWrite;
   if (!isQueue) return { gate, base, methods: FLOW_PRODUCER, flowsOf: flowsBehind(gate) };
   shareSchedulers(base, queue);
   return { gate, base, methods: QUEUE, scheduleOf };

@@ -17,9 +17,10 @@ function leadsToServer(key, value) {
 }
 
 /** Returns the check for an overlay of one of BullMQ's private parts. @param {() => boolean} isAdding */
-const guardOf = (isAdding) => (/** @type {string | symbol} */ key, /** @type {unknown} */ value) => {
-  if (leadsToServer(String(key), value) && isAdding())
-    throw unsupported(`it reaches its server through ${String(key)}`);
-};
+const guardOf =
+  (isAdding) => (/** @type {string | symbol} */ key, /** @type {unknown} */ value) => {
+    if (leadsToServer(String(key), value) && isAdding())
+      throw unsupported(`it reaches its server through ${String(key)}`);
+  };
 
 module.exports = { guardOf, unsupported };

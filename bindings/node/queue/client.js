@@ -41,7 +41,8 @@ function fence(client, given, stands) {
   // All at once, because a transaction knows only the commands that were defined before it began.
   const define = (count) => {
     commands[count] = new Map();
-    for (const [name, script] of scripts) commands[count].set(name, commandOf(client, script, count));
+    for (const [name, script] of scripts)
+      commands[count].set(name, commandOf(client, script, count));
   };
   define(1);
 
@@ -55,14 +56,13 @@ function fence(client, given, stands) {
     return { name, args, proof: last, jobs };
   };
   // The command and its words.
-  const behind = ({ name, args, proof: { registers, token } }, ticket) => {
+  const behind = ({ name, args, proof: { registers } }, ticket) => {
     const words = args.toSpliced(scripts.get(name).numberOfKeys, 0, ...registers);
-    for (let left = registers.length; left > 0; left--) words.push(token);
     words.push(ticket.next());
     return [commands[registers.length].get(name), words];
   };
   const sendAlone = async (add) => {
-    const ticket = new Ticket(add.proof.registers);
+    const ticket = new Ticket(add.proof);
     try {
       const [command, words] = behind(add, ticket);
       return await (client.runCommand ? client.runCommand(command, words) : client[command](words));
@@ -110,7 +110,7 @@ function transaction(client, kind, given, { scripts, addOf, behind, asOne }) {
     return it;
   };
   // Its adds share a lane, so that a late copy is refused as a whole.
-  const runAdd = (add) => run(...behind(add, (ticket ??= new Ticket(add.proof.registers))));
+  const runAdd = (add) => run(...behind(add, (ticket ??= new Ticket(add.proof))));
   const open = () => {
     if (commands) return commands;
     commands = client[adds.length > 0 ? 'multi' : kind](...given);

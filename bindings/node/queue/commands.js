@@ -16,13 +16,12 @@ const built = new Map();
 /** @param {Script} script @param {number} registers */
 function build({ lua: text, numberOfKeys }, registers) {
   for (let left = registers; left > 0; left--) text = fences.before(text);
-  const lua = texts.lua.replace('{script}', () => text);
+  const lua = texts.lua.replace('{registers}', String(registers)).replace('{script}', () => text);
   return { name: `interrex:${hash('sha1', lua)}`, lua, numberOfKeys: numberOfKeys + registers };
 }
 
 /**
- * Returns the command's name. It takes the script's keys, the registers, the script's arguments, the token for each register, and
- * a word of the call's ticket.
+ * Returns the command's name. It takes the script's keys, the registers, the script's arguments, and a word of the call's ticket.
  *
  * @param {any} client @param {Script} script @param {number} registers
  */

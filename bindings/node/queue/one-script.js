@@ -80,10 +80,10 @@ function sendAsOne(client, scripts, adds) {
     ...args.slice(keys.get(name)?.length),
     names.indexOf(name) + 1,
   ]);
-  const { registers, token } = adds[0].proof;
-  return resultsOf(new Ticket(registers), (receipt) => {
+  const { proof } = adds[0];
+  return resultsOf(new Ticket(proof), (receipt) => {
     const command = bulkCommandOf(client, scripts, names, keyCount);
-    words.push(registers[0], pack(lists), token, receipt);
+    words.push(proof.registers[0], pack(lists), receipt);
     return client.runCommand ? client.runCommand(command, words) : client[command](words);
   });
 }

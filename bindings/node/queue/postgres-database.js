@@ -63,12 +63,18 @@ class Database {
     this.#mayCreate = mayCreate;
   }
 
-  /** Sends one statement, whose result must fit in a socket's buffer. @param {Query} query @param {unknown[]} params */
-  query(query, params) {
-    return this.#send('fence', ({ fences }) => this.#prepared(query(fences), params));
+  /**
+   * Sends one statement, whose result must fit in a socket's buffer.
+   *
+   * @param {Query} query @param {unknown[]} params @param {boolean} isSmall - so that planning is much of its time
+   */
+  query(query, params, isSmall) {
+    return this.#send('fence', ({ fences }) =>
+      isSmall ? this.#prepared(query(fences), params) : this.#backend.query(query(fences), params),
+    );
   }
 
-  /** Planning takes longer than the fence. A pooler may not keep the statement, which then fails without effect. @param {string} text @param {unknown[]} params */
+  /** A pooler may not keep the statement, which then fails without effect. @param {string} text @param {unknown[]} params */
   async #prepared(text, params) {
     const name = this.#names?.getOrInsertComputed(text, () => `interrex_${hash('sha1', text)}`);
     if (!name) return this.#backend.query(text, params);

@@ -41,7 +41,8 @@ function queryOf(sql) {
 }
 
 /** From the row of queue_add_jobs.sql to the result that BullMQ knows. @param {any[]} rows @param {Jobs | undefined} jobs */
-function counted([{ before, ids, after, tracks }], jobs) {
+function counted([{ words }], jobs) {
+  const [before, ids, [after, tracks]] = [words[0], words.slice(1, -2), words.slice(-2)];
   if (jobs && tracks === 'on') jobs.duplicates += ids.length - (Number(after) - Number(before));
   return { rows: ids.map((/** @type {string} */ id) => ({ id })) };
 }
@@ -116,7 +117,7 @@ class PostgresFence {
   /** @param {string} command @param {string} sql - BullMQ's, or the claim @param {unknown[]} params */
   async #send(command, sql, params) {
     const { resource, token, jobs } = this.#gate().stands();
-    const hasIds = WITH_IDS.includes(command);
+    const [hasIds, isBulk] = [WITH_IDS.includes(command), BULKS.includes(command)];
     const query = (/** @type {string[]} */ fences) => {
       const known = this.#texts.get(sql);
       if (known?.fences === fences) return known.text;
@@ -128,7 +129,7 @@ class PostgresFence {
       this.#texts.set(sql, { fences, text });
       return text;
     };
-    const result = await this.#database.query(query, [...params, resource, token]);
+    const result = await this.#database.query(query, [...params, resource, token], !isBulk);
     return hasIds ? counted(result.rows, jobs) : result;
   }
 

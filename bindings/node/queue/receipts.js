@@ -5,33 +5,38 @@
 const { randomBytes } = require('node:crypto');
 
 const SENDER = randomBytes(8).toString('hex');
-/** @type {Map<string, { count: number, free: number[] }>} The lanes of each register that has an open call. */
-const open = new Map();
+/** @type {Map<string, { count: number, free: number[] }>} The lanes of each register. */
+const lanesOf = new Map();
+/** Beyond this, those without an open call are forgotten. */
+const KEPT_MAX = 100;
 let latest = 0;
 
 /** The lane and the number of one call. */
 class Ticket {
+  #token;
   #register;
   #lanes;
   #lane;
   #number = (latest = Math.max(latest + 1, Math.floor(Date.now()) * 1000));
   #parts = 0;
 
-  /** @param {string[]} registers */
-  constructor(registers) {
+  /** @param {import('./one-script.js').Proof} proof */
+  constructor({ registers, token }) {
+    this.#token = token;
     this.#register = registers[registers.length - 1];
-    this.#lanes = open.getOrInsertComputed(this.#register, () => ({ count: 0, free: [] }));
+    this.#lanes = lanesOf.getOrInsertComputed(this.#register, () => ({ count: 0, free: [] }));
     this.#lane = this.#lanes.free.pop() ?? this.#lanes.count++;
   }
 
   /** The last argument of the call's next script. */
   next() {
-    return `${SENDER} ${this.#lane}.${this.#parts++} ${this.#number}`;
+    return `${this.#token} ${SENDER} ${this.#lane}.${this.#parts++} ${this.#number}`;
   }
 
   /** Call this once, when nobody waits for the reply any longer. */
   end() {
-    if (this.#lanes.free.push(this.#lane) === this.#lanes.count) open.delete(this.#register);
+    const isIdle = this.#lanes.free.push(this.#lane) === this.#lanes.count;
+    if (isIdle && lanesOf.size > KEPT_MAX) lanesOf.delete(this.#register);
   }
 }
 

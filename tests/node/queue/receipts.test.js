@@ -122,7 +122,10 @@ for (const copy of SHARE) {
 
     it('many queues and views leave one small hash, which is kept for a day', async (t) => {
       const leader = await leading(t, { name: freshName(), url: 'memory:' });
-      const client = new Redis(server.port, { maxRetriesPerRequest: null, enableReadyCheck: false });
+      const client = new Redis(server.port, {
+        maxRetriesPerRequest: null,
+        enableReadyCheck: false,
+      });
       t.after(() => client.disconnect());
       const queueOf = () =>
         library ? open(freshName(), client) : open(freshName(), {}, { createClient: () => client });

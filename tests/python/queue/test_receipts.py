@@ -112,9 +112,9 @@ def test_a_forked_process_is_another_sender():
     from interrex._queue.receipts import Ticket
 
     def sender():
-        ticket = Ticket(["register"])
+        ticket = Ticket(["register"], "token")
         ticket.end()
-        return ticket.next().split()[0]
+        return ticket.next().split()[1]
 
     parent = sender()
     if (child := os.fork()) == 0:

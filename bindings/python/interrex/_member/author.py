@@ -43,9 +43,12 @@ class Author:
         for job in self._jobs:
             if reason := job.reason():
                 return reason
-        if any(run.stalled_at is not None and not run.revoked for run in self._runs):
-            return "the calling work was aborted after its progress_timeout"
-        return next((run.revoked for run in self._runs if run.revoked), None)
+        revoked = None
+        for run in self._runs:  # each fenced add asks, and a loop is faster than generators
+            if run.stalled_at is not None and not run.revoked:
+                return "the calling work was aborted after its progress_timeout"
+            revoked = revoked or run.revoked
+        return revoked or None
 
     def note_progress(self) -> None:
         for run in self._runs:

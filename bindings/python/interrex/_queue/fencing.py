@@ -39,6 +39,12 @@ def library() -> Any:
 _key = functools.lru_cache(1000)(fence.redis.key)
 
 
+@functools.lru_cache(1000)
+def _encoded(*keys: str) -> tuple[bytes, ...]:
+    """redis-py passes bytes on at once, and takes several times as long for a text."""
+    return tuple(key.encode() for key in keys)
+
+
 def _proof(gate: Gate, key: str) -> tuple[list[str], str]:
     resources, token = gate.proof(key)
     return list(map(_key, resources)), token
@@ -62,14 +68,18 @@ async def _execute_unfenced(known: weakref.ref[Any], *_: object, **__: object) -
 
 
 def _queue_in(
-    transaction: Any, script: Any, keys: Sequence[str], args: Iterable[Any], registers: list[str]
+    transaction: Any,
+    script: Any,
+    keys: Sequence[bytes],
+    args: Iterable[Any],
+    proof: tuple[list[str], str],
 ) -> Any:
     """Send a script's text with its first use: inside EXEC, NOSCRIPT would tear a flow.
 
     The adds share a lane, so that a late copy is refused as a whole.
     """
     if "_interrex_call" not in vars(transaction):
-        ticket = Ticket(registers)
+        ticket = Ticket(*proof)
         transaction._interrex_call = ticket, set()
         end = weakref.finalize(transaction, ticket.end)  # a bad job leaves it unexecuted
         transaction.execute = functools.partial(_execute, weak_ref(transaction), end)
@@ -133,13 +143,12 @@ class _RedisFence:
             if isinstance(client, Batch):
                 return client.add(lua, keys, args)
             registers, token = _proof(gate, keys[0])
-            script, tokens = behind(len(registers)), [token] * len(registers)
-            keys, args = [*keys, *registers], [*args, *tokens]
+            script, words = behind(len(registers)), _encoded(*keys, *registers)
             if hasattr(client, "scripts"):
-                return _queue_in(client, script, keys, args, registers)
-            ticket = Ticket(registers)
+                return _queue_in(client, script, words, args, (registers, token))
+            ticket = Ticket(registers, token)
             try:
-                return counted(await _refusing(script(keys, [*args, ticket.next()], client)))
+                return counted(await _refusing(script(words, [*args, ticket.next()], client)))
             finally:
                 ticket.end()
 

@@ -61,9 +61,9 @@ class Batch:
         registers, token = self._proof(keys[0])
         numbers = {lua: str(number) for number, lua in enumerate(texts, 1)}
         jobs = packed((*args, numbers[lua]) for lua, args in self._adds)
-        ticket = Ticket(registers)
+        ticket = Ticket(registers, token)
         try:
-            args = [jobs, token, ticket.next()]
+            args = [jobs, ticket.next()]
             replies, failed = await self._scripts[texts]([*keys, *registers], args)
         finally:
             ticket.end()

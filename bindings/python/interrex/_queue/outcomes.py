@@ -51,6 +51,14 @@ def _ids_in(entries: Sequence[Any]) -> Iterator[object]:
         yield from _ids_in(children if isinstance(children, Sequence) else ())
 
 
+def _size(signed: Sequence[Mapping[str, Any]]) -> int:
+    size = len(signed)
+    for entry in signed:
+        if children := entry.get("children"):
+            size += _size(children)
+    return size
+
+
 class Jobs:
     """Those of one adding call, which is the block. It may set ``entries`` to the signed ones."""
 
@@ -70,13 +78,14 @@ class Jobs:
 
     def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
         _JOBS.reset(self._before)
-        ids = list(_ids_in(self.entries))
         if error is None:
-            self._count(_ADDED, len(ids) - self.duplicates if self.are_sent else 0)
-            self._count(_DUPLICATE, self.duplicates)
+            self._count(_ADDED, _size(self.entries) - self.duplicates if self.are_sent else 0)
+            if self.duplicates:
+                self._count(_DUPLICATE, self.duplicates)
         elif isinstance(error, FencedError | NotLeaderError):
-            self._count(_FENCED, len(ids))
+            self._count(_FENCED, len(list(_ids_in(self.entries))))
         else:
+            ids = list(_ids_in(self.entries))
             self._count(_FAILED, len(ids))
             # That is about no job, and its message may end with a command to copy.
             if not isinstance(error, ConfigError):

@@ -77,9 +77,9 @@ class PostgresFence:
                 result = await self._send("queue_add_jobs", query, params, resource, token)
             else:
                 return await self._send("queue_add", query, params, resource, token)
-            before, ids, after, tracks = result.rows[0]
+            before, *ids, after, tracks = result.rows[0][0]
             if tracks == "on":
-                note_duplicates(len(ids) - (after - before))
+                note_duplicates(len(ids) - (int(after) - int(before)))
             result.columns, result.rows = ["id"], [(it,) for it in ids]
             return result
 

@@ -9,17 +9,21 @@ import os
 import secrets
 import threading
 import time
+from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from interrex import _interrex, fence
+
+_KEPT_MAX = 100  # beyond this many registers, those without an open call are forgotten
 
 
 def once(script: str, registers: int) -> str:
     """Return an adding script behind its receipt and its fences."""
     for _ in range(registers):
         script = fence.redis.before(script)
-    return str(_interrex.fence("queue_receipt")).replace("{script}", script)
+    text: str = _interrex.fence("queue_receipt")
+    return text.replace("{registers}", str(registers)).replace("{script}", script)
 
 
 @dataclass(slots=True)
@@ -32,7 +36,7 @@ class _Sender:
     def __init__(self) -> None:
         self.name = secrets.token_hex(8)
         self.lock = threading.Lock()  # each thread may have an event loop
-        self.open: dict[str, _Lanes] = {}  # of each register that has an open call
+        self.lanes: defaultdict[str, _Lanes] = defaultdict(_Lanes)  # by register
         self.latest = 0
 
 
@@ -51,28 +55,30 @@ if hasattr(os, "register_at_fork"):  # not on Windows
 class Ticket:
     """The lane and the number of one call."""
 
-    __slots__ = ("_lane", "_lanes", "_number", "_parts", "_register", "_sender")
+    __slots__ = ("_head", "_lane", "_lanes", "_number", "_parts", "_register", "_sender")
 
-    def __init__(self, registers: Sequence[str]) -> None:
+    def __init__(self, registers: Sequence[str], token: str) -> None:
         sender = self._sender = _sender
-        self._register, self._parts = registers[-1], 0
+        self._register, self._head, self._parts = registers[-1], f"{token} {sender.name}", 0
         with sender.lock:
-            lanes = self._lanes = sender.open.setdefault(self._register, _Lanes())
-            self._lane = lanes.free.pop() if lanes.free else lanes.count
-            lanes.count = max(lanes.count, self._lane + 1)
+            lanes = self._lanes = sender.lanes[self._register]
+            if lanes.free:
+                self._lane = lanes.free.pop()
+            else:
+                self._lane, lanes.count = lanes.count, lanes.count + 1
             self._number = sender.latest = max(sender.latest + 1, time.time_ns() // 1000)
 
     def next(self) -> bytes:
         """Return the last argument of the call's next script."""
         part, self._parts = self._parts, self._parts + 1
-        return f"{self._sender.name} {self._lane}.{part} {self._number}".encode()
+        return f"{self._head} {self._lane}.{part} {self._number}".encode()
 
     def end(self) -> None:
         """Call this once, when nobody waits for the reply any longer."""
         sender, lanes = self._sender, self._lanes
         lanes.free.append(self._lane)
         # A finalizer may run this while its own thread has the lock. A later call tidies up then.
-        if sender.lock.acquire(blocking=False):
-            if len(lanes.free) == lanes.count and sender.open.get(self._register) is lanes:
-                del sender.open[self._register]
+        if len(sender.lanes) > _KEPT_MAX and sender.lock.acquire(blocking=False):
+            if len(lanes.free) == lanes.count and sender.lanes.get(self._register) is lanes:
+                del sender.lanes[self._register]
             sender.lock.release()

@@ -50,7 +50,7 @@ def print(token: Token | None) -> str:
             f"the token is {token!r:.60}: it must be the token of a leadership", "CONFIG"
         )
     # The resource cannot tell such a run from the other work of its leadership.
-    for it in (token, *(work.leadership._token for work in running_here() if work.leadership)):
+    for it in [token, *[work.leadership._token for work in running_here() if work.leadership]]:
         if isinstance(it, RunToken) and it == token and it.abort and it.abort.is_abandoned():
             raise FencedError("the run was aborted, and abandoned after drain_limit")
     return text

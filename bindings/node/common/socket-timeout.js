@@ -1,7 +1,6 @@
 'use strict';
 // Works around ioredis 5's issue 2147, which 6.0 fixes and which Bull 4 and BullMQ 5 are left with. The timer of `socketTimeout`
-// outlives a connection that closes under a command, and then ends the next one. ioredis resends the adds in flight, which
-// doubles them.
+// outlives a connection that closes under a command, and then ends the next one.
 
 /** @type {WeakSet<object>} */
 const watched = new WeakSet();

@@ -13,7 +13,7 @@ function leadsToServer(key, value) {
   if (typeof value === 'function') return key.startsWith('add');
   if (typeof value !== 'object' || value === null) return false;
   if (value instanceof Promise) return key !== 'closing';
-  return ['defineCommand', 'loadCommands', 'query', 'pool'].some((it) => it in value);
+  return 'defineCommand' in value || 'loadCommands' in value || 'query' in value || 'pool' in value;
 }
 
 /** Returns the check for an overlay of one of BullMQ's private parts. @param {() => boolean} isAdding */

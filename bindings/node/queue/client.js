@@ -56,15 +56,15 @@ function fence(client, given, stands) {
     return { name, args, proof: last, jobs };
   };
   // The command and its words.
-  const behind = ({ name, args, proof: { registers } }, ticket) => {
+  const behind = ({ name, args, proof: { registers } }, word) => {
     const words = args.toSpliced(scripts.get(name).numberOfKeys, 0, ...registers);
-    words.push(ticket.next());
+    words.push(word);
     return [commands[registers.length].get(name), words];
   };
   const sendAlone = async (add) => {
     const ticket = new Ticket(add.proof);
     try {
-      const [command, words] = behind(add, ticket);
+      const [command, words] = behind(add, ticket.word());
       return await (client.runCommand ? client.runCommand(command, words) : client[command](words));
     } catch (error) {
       throw refusal(error);
@@ -110,7 +110,7 @@ function transaction(client, kind, given, { scripts, addOf, behind, asOne }) {
     return it;
   };
   // Its adds share a lane, so that a late copy is refused as a whole.
-  const runAdd = (add) => run(...behind(add, (ticket ??= new Ticket(add.proof))));
+  const runAdd = (add) => run(...behind(add, (ticket ??= new Ticket(add.proof)).nextWord()));
   const open = () => {
     if (commands) return commands;
     commands = client[adds.length > 0 ? 'multi' : kind](...given);

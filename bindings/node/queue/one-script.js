@@ -91,7 +91,7 @@ function sendAsOne(client, scripts, adds) {
 /** @param {Ticket} ticket @param {(receipt: string) => Promise<[unknown[], number[]]>} send */
 async function resultsOf(ticket, send) {
   try {
-    const [replies, failed] = await send(ticket.next());
+    const [replies, failed] = await send(ticket.word());
     /** @type {[Error | null, unknown][]} */
     const results = replies.map((reply) => [null, reply]);
     for (const job of failed) results[job - 1] = [new ReplyError(String(replies[job - 1])), null];

@@ -28,9 +28,14 @@ class Ticket {
     this.#lane = this.#lanes.free.pop() ?? this.#lanes.count++;
   }
 
-  /** The last argument of the call's next script. */
-  next() {
-    return `${this.#token} ${SENDER} ${this.#lane}.${this.#parts++} ${this.#number}`;
+  /** The last argument of a call that is one script. */
+  word(part = '') {
+    return `${String(this.#number).padStart(16, '0')}${SENDER}${this.#lane}${part} ${this.#token}`;
+  }
+
+  /** That of a transaction's next script. */
+  nextWord() {
+    return this.word(`.${this.#parts++}`);
   }
 
   /** Call this once, when nobody waits for the reply any longer. */

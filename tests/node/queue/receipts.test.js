@@ -141,7 +141,7 @@ for (const copy of SHARE) {
       assert.ok(each < 3000, `${each} bytes for each queue, so its scripts are sent again`);
 
       const [key, ...others] = await receiptsOf(leader);
-      assert.deepEqual([others, await redis.hlen(key)], [[], 2]);
+      assert.deepEqual([others, await redis.hlen(key)], [[], 1]);
       assert.ok((await redis.pttl(key)) > 24 * HOUR_MS);
       await redis.pexpire(key, HOUR_MS);
       const later = Date.now() + HOUR_MS * (1 + SHARE.indexOf(copy));

@@ -104,7 +104,7 @@ async def test_bad_flows_and_many_queues_leave_one_small_hash(leader, opened, na
             await flows.add({**flow_in(name), "children": [bad]})
         gc.collect()
         await leader.fence(opened(Queue, f"{name}-{count}")).add("job", {})
-    assert receipts() == [2]
+    assert receipts() == [1]
 
 
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
@@ -114,7 +114,7 @@ def test_a_forked_process_is_another_sender():
     def sender():
         ticket = Ticket(["register"], "token")
         ticket.end()
-        return ticket.next().split()[1]
+        return ticket.word()[16:32]
 
     parent = sender()
     if (child := os.fork()) == 0:

@@ -85,9 +85,9 @@ def _queue_in(
         transaction.execute = functools.partial(_execute, weak_ref(transaction), end)
     ticket, sent = transaction._interrex_call
     if script.sha in sent:
-        return transaction.evalsha(script.sha, len(keys), *keys, *args, ticket.next())
+        return transaction.evalsha(script.sha, len(keys), *keys, *args, ticket.next_word())
     sent.add(script.sha)
-    return transaction.eval(script.script, len(keys), *keys, *args, ticket.next())
+    return transaction.eval(script.script, len(keys), *keys, *args, ticket.next_word())
 
 
 class _RedisFence:
@@ -148,7 +148,7 @@ class _RedisFence:
                 return _queue_in(client, script, words, args, (registers, token))
             ticket = Ticket(registers, token)
             try:
-                return counted(await _refusing(script(words, [*args, ticket.next()], client)))
+                return counted(await _refusing(script(words, [*args, ticket.word()], client)))
             finally:
                 ticket.end()
 

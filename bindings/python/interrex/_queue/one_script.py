@@ -63,7 +63,7 @@ class Batch:
         jobs = packed((*args, numbers[lua]) for lua, args in self._adds)
         ticket = Ticket(registers, token)
         try:
-            args = [jobs, ticket.next()]
+            args = [jobs, ticket.word()]
             replies, failed = await self._scripts[texts]([*keys, *registers], args)
         finally:
             ticket.end()

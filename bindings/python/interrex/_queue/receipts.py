@@ -55,11 +55,11 @@ if hasattr(os, "register_at_fork"):  # not on Windows
 class Ticket:
     """The lane and the number of one call."""
 
-    __slots__ = ("_head", "_lane", "_lanes", "_number", "_parts", "_register", "_sender")
+    __slots__ = ("_lane", "_lanes", "_number", "_parts", "_register", "_sender", "_token")
 
     def __init__(self, registers: Sequence[str], token: str) -> None:
         sender = self._sender = _sender
-        self._register, self._head, self._parts = registers[-1], f"{token} {sender.name}", 0
+        self._register, self._token, self._parts = registers[-1], token, 0
         with sender.lock:
             lanes = self._lanes = sender.lanes[self._register]
             if lanes.free:
@@ -68,10 +68,14 @@ class Ticket:
                 self._lane, lanes.count = lanes.count, lanes.count + 1
             self._number = sender.latest = max(sender.latest + 1, time.time_ns() // 1000)
 
-    def next(self) -> bytes:
-        """Return the last argument of the call's next script."""
-        part, self._parts = self._parts, self._parts + 1
-        return f"{self._head} {self._lane}.{part} {self._number}".encode()
+    def word(self, part: str = "") -> bytes:
+        """Return the last argument of a call that is one script."""
+        return f"{self._number:016}{self._sender.name}{self._lane}{part} {self._token}".encode()
+
+    def next_word(self) -> bytes:
+        """Return that of a transaction's next script."""
+        self._parts += 1
+        return self.word(f".{self._parts}")
 
     def end(self) -> None:
         """Call this once, when nobody waits for the reply any longer."""

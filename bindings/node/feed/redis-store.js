@@ -11,7 +11,7 @@ const { bindSocketTimeout } = require('../common/socket-timeout.js');
 const fences = require('../fence/redis.js');
 const { withTexts } = require('../fence/texts.js');
 const tokens = require('../fence/token.js');
-const { withClusterAdvice } = require('../queue/cluster.js');
+const { withAdvice } = require('../queue/advice.js');
 const { addersOf } = require('../queue/one-script.js');
 const { pack } = require('../queue/pack.js');
 const { Connection } = require('./connection.js');
@@ -229,7 +229,7 @@ class RedisStore {
     } catch (error) {
       // ioredis attaches the command, and a log would then show the data of every job.
       Reflect.deleteProperty(Object(error), 'command');
-      throw tokens.refusal(withClusterAdvice(error));
+      throw tokens.refusal(withAdvice(error));
     }
   }
 

@@ -20,7 +20,7 @@ const { sameToken } = require('../election/leadership.js');
 const { IS_UNUSED } = require('../election/life.js');
 const { shown } = require('../common/values.js');
 const { Ahead } = require('./ahead.js');
-const { withClusterAdvice } = require('./cluster.js');
+const { withAdvice } = require('./advice.js');
 const { GROUP, declareWhileOpen } = require('./declared.js');
 const { isServerFault } = require('./faults.js');
 const { healthOf } = require('./health.js');
@@ -181,7 +181,7 @@ class Gate {
       return added;
     } catch (error) {
       void this.#ahead.look(error, token);
-      withClusterAdvice(error);
+      withAdvice(error);
       if (isServerFault(error)) this.#health.failed(observed, error);
       else this.#health.ended(observed, false);
       throw jobs ? this.outcomes.refused(jobs, error) : error;

@@ -9,6 +9,8 @@ const SENDER = randomBytes(8).toString('hex');
 const lanesOf = new Map();
 /** Beyond this, those without an open call are forgotten. */
 const KEPT_MAX = 100;
+/** A test's clock may be set beyond what a number can count exactly. */
+const CLOCK_MAX = 8e15;
 let latest = 0;
 
 /** The lane and the number of one call. */
@@ -17,7 +19,10 @@ class Ticket {
   #register;
   #lanes;
   #lane;
-  #number = (latest = Math.max(latest + 1, Math.floor(Date.now()) * 1000));
+  #number = (latest = Math.max(
+    latest + 1,
+    Math.min(Math.floor(Date.now()) * 1000 || 0, CLOCK_MAX),
+  ));
   #parts = 0;
 
   /** @param {import('./one-script.js').Proof} proof */

@@ -157,11 +157,21 @@ for (const copy of SHARE) {
       await redis.acl('SETUSER', username, '-pexpire');
       const queue = closed(t, open(freshName(), at(server.port, { username, password: 'secret' })));
       const add = () => leader.fence(queue).add('job', {});
-      for (const _ of [1, 2]) await assert.rejects(add(), /can't run this command|permission/);
-      assert.equal(await countOf(queue), 0);
+      for (const _ of [1, 2]) await assert.rejects(add(), /the fence needs .*PEXPIRE/);
+      assert.deepEqual([await countOf(queue), await receiptsOf(leader)], [0, []]);
       await redis.acl('SETUSER', username, '+pexpire');
       assert.ok(await add());
     });
+
+    if (library)
+      it("a large transaction's receipts go with the next call", async (t) => {
+        const { leader, near, flows } = await setUp(t);
+        const flow = flowIn(near);
+        const children = jobs(500).map((job) => ({ ...job, queueName: `${near.name}-parts` }));
+        await leader.fence(flows).add({ ...flow, children, queueName: near.name });
+        await leader.fence(near).add('job', {});
+        assert.ok((await redis.hlen((await receiptsOf(leader))[0])) <= 101);
+      });
 
     it('no request of a large bulk or event has more arguments than ElastiCache Serverless takes', async (t) => {
       const { leader, proxy, far, near } = await setUp(t);
@@ -181,3 +191,13 @@ for (const copy of SHARE) {
     });
   });
 }
+
+it("a test's clock in the far future loses no job, then or later", async (t) => {
+  const leader = await leading(t, { name: freshName(), url: 'memory:' });
+  const queue = closed(t, load('bullmq-6').open(freshName(), at(server.port)));
+  const clock = t.mock.method(Date, 'now', () => Date.parse('2999-01-01'));
+  for (const _ of [1, 2, 3]) await leader.fence(queue).add('job', {});
+  clock.mock.restore();
+  for (const _ of [1, 2, 3]) await leader.fence(queue).add('job', {});
+  assert.equal(await countOf(queue), 6);
+});

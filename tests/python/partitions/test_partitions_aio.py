@@ -152,7 +152,7 @@ async def test_partitions_on_one_queue_have_separate_fences(shared_redis, name):
                 await queues[0].add("job", {})
             await group.set_eligible(True)
             await until(lambda: group.owned() == [0, 1])
-        assert resource_of(queues[1]).endswith(f":{name}%2F1")  # as in Node
+        assert resource_of(queues[1]).endswith(f":{name}%2F1@memory")  # as in Node
         assert await queues[0].getWaitingCount() == 8
         for queue in queues:
             await queue.close()

@@ -6,16 +6,18 @@ from unittest import mock
 
 import pytest
 from bullmq import FlowProducer, Queue
+from private_servers import RedisServer
 from queue_members import Frozen, count_of, lead_again
 from redis import ConnectionError as Disconnection
 from redis import Redis
-from redis.asyncio import Connection
+from redis.asyncio import Connection, RedisCluster
 from redis.asyncio import Redis as Client
 from redis.asyncio.retry import Retry
 from redis.backoff import NoBackoff
 
 from interrex import aio
 from interrex.bullmq import claim
+from interrex.fence import FencedError
 
 
 @pytest.fixture
@@ -132,3 +134,22 @@ async def test_a_large_bulk_has_few_arguments(leader, opened, name):
     assert 0 < max(len(call.args) for call in pack.call_args_list) < 100
     (last,) = await queue.getJobs(["waiting"], 0, 0)
     assert (last.id, last.name, last.data) == (added[-1].id, "ü", data)
+
+
+async def test_a_transaction_on_a_cluster(leader, name, tmp_path):
+    server = RedisServer(tmp_path, cluster=True)
+    try:
+        client = RedisCluster("127.0.0.1", server.port, decode_responses=True)
+        options = {"connection": client, "prefix": "{bull}"}
+        queue, flows = Queue(name, options), FlowProducer(options)
+        former = Frozen(leader)
+        ids = {job.id for job in await add_flow(former, queue, flows)}
+        assert ids == {job.id for job in await queue.getJobs(["waiting", "waiting-children"])}
+        await lead_again(leader)
+        await claim(leader.fence(queue))
+        with pytest.raises(FencedError):
+            await add_flow(former, queue, flows)
+        assert await count_of(queue) == 3
+        await queue.close()
+    finally:
+        server.kill()

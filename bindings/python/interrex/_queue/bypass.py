@@ -51,12 +51,14 @@ def confined(part: Any, **kept: object) -> Any:
     result = copy.copy(part)
     closed = {name: Closed(name) for name, it in vars(part).items() if _leads_to_server(it)}
     vars(result).update(closed, **kept)
+    for name in filter(ADDS.match, vars(part)):
+        delattr(result, name)  # it is tied to the part itself
     return result
 
 
 def add_through(backend: Any, adding: Any) -> None:
     """Have the adding methods of a fenced backend run on a confined copy of it."""
     for name in filter(ADDS.match, dir(type(backend))):
-        if name in vars(adding):
+        if name in vars(backend):
             raise unsupported(f"its backend's {name} was replaced on the object itself")
         setattr(backend, name, getattr(adding, name))

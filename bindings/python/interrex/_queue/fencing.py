@@ -144,7 +144,7 @@ class _RedisFence:
                 return client.add(lua, keys, args)
             registers, token = _proof(gate, keys[0])
             script, words = behind(len(registers)), _encoded(*keys, *registers)
-            if hasattr(client, "scripts"):
+            if hasattr(client, "execute"):
                 return _queue_in(client, script, words, args, (registers, token))
             ticket = Ticket(registers, token)
             try:

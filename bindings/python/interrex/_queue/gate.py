@@ -57,12 +57,18 @@ _CALL: ContextVar[_Call | None] = ContextVar("interrex.bullmq.call", default=Non
 
 # For a transaction redis-py quotes the reply, inside a message of its own.
 _REFUSAL = re.compile(r"\bFENCED:? (.+ may write no more)")
-_CLUSTER_REFUSAL = re.compile(r"CROSSSLOT|CrossSlotError|MovedError|map to the same key slot")
-_CLUSTER_ADVICE = (
-    'The Redis is in cluster mode, so the queue needs a hash tag, such as "prefix": "{bull}". It '
-    "also needs its own connection settings, and with several shards a cluster client: the "
-    "election's redis+cluster:// URL does not apply to it"
-)
+_ADVICE = {
+    "CROSSSLOT|CrossSlotError|MovedError|map to the same key slot": (
+        'The Redis is in cluster mode, so the queue needs a hash tag, such as "prefix": "{bull}". '
+        "It also needs its own connection settings, and with several shards a cluster client: the "
+        "election's redis+cluster:// URL does not apply to it"
+    ),
+    "has no permissions|user executing the script can't": (
+        "Beside what the queue needs, the fence needs the commands EVAL, GET, SET, HGET, HSET, "
+        "HDEL and PEXPIRE, and the keys that begin with { and the queue's prefix. ACL LOG shows "
+        "what was refused"
+    ),
+}
 # Each register repeats the fence's text in a script, and its check for each job.
 _REGISTERS_MAX = 64
 _TOO_EARLY = (
@@ -194,6 +200,7 @@ async def _refusing(answer: Awaitable[Any]) -> Any:
         told = _REFUSAL.search(str(error))
         if told:
             raise FencedError(told[1]) from error
-        if _CLUSTER_REFUSAL.search(repr(type(error)) + str(error)):
-            error.args = (f"{error}. {_CLUSTER_ADVICE}",)  # its class stays
+        for refusal, advice in _ADVICE.items():
+            if re.search(refusal, repr(type(error)) + str(error)) and advice not in str(error):
+                error.args = (f"{str(error).rstrip('.')}. {advice}",)  # its class stays
         raise

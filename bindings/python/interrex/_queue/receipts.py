@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 
 from interrex import _interrex, fence
 
+_CLOCK_MAX = 8 * 10**15  # a test's clock may be set beyond what Lua can count exactly
 _KEPT_MAX = 100  # beyond this many registers, those without an open call are forgotten
 
 
@@ -66,7 +67,8 @@ class Ticket:
                 self._lane = lanes.free.pop()
             else:
                 self._lane, lanes.count = lanes.count, lanes.count + 1
-            self._number = sender.latest = max(sender.latest + 1, time.time_ns() // 1000)
+            now = min(time.time_ns() // 1000, _CLOCK_MAX)
+            self._number = sender.latest = max(sender.latest + 1, now)
 
     def word(self, part: str = "") -> bytes:
         """Return the last argument of a call that is one script."""

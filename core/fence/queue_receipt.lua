@@ -2,7 +2,7 @@
 -- leader that was deposed after its add still learns that the jobs exist.
 --
 -- A sending process has a hash beside the register. Each of its open calls has a lane to itself, and a number that is higher than
--- those of the lane's earlier calls: the sender's Unix microseconds, in 16 digits. The field LANE holds the latest number, followed
+-- those of the lane's earlier calls: the sender's monotonic microseconds, in 16 digits. The field LANE holds the latest number, followed
 -- by that call's reply. The scripts of a transaction keep their numbers and replies in the fields LANE.PART, and LANE then ends with
 -- the last PART, behind a byte that MessagePack never uses.
 --

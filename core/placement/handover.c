@@ -74,7 +74,7 @@ static const irx_member *next_rival(const irx__placement_facts *facts, wanted wh
 static size_t count_others(const irx__placement_facts *facts, bool counts_idle)
 {
     size_t count = 0;
-    for (size_t i = 0; i < facts->member_count; i++) {
+    for (size_t i = 0; facts->members && i < facts->member_count; i++) {
         const irx_member *row = &facts->members[i];
         count += is_other_candidate(row, facts) && (counts_idle || has_use(row, facts));
     }

@@ -4,13 +4,13 @@
 
 const { randomBytes } = require('node:crypto');
 
+/** @import { Proof } from './one-script.js' */
+
 const SENDER = randomBytes(8).toString('hex');
 /** @type {Map<string, { count: number, free: number[] }>} The lanes of each register. */
 const lanesOf = new Map();
 /** Beyond this, those without an open call are forgotten. */
 const KEPT_MAX = 100;
-/** A test's clock may be set beyond what a number can count exactly. */
-const CLOCK_MAX = 8e15;
 let latest = 0;
 
 /** The lane and the number of one call. */
@@ -19,13 +19,10 @@ class Ticket {
   #register;
   #lanes;
   #lane;
-  #number = (latest = Math.max(
-    latest + 1,
-    Math.min(Math.floor(Date.now()) * 1000 || 0, CLOCK_MAX),
-  ));
+  #number = (latest = Math.max(latest + 1, Math.floor(performance.now() * 1000)));
   #parts = 0;
 
-  /** @param {import('./one-script.js').Proof} proof */
+  /** @param {Proof} proof */
   constructor({ registers, token }) {
     this.#token = token;
     this.#register = registers[registers.length - 1];

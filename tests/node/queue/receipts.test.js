@@ -144,8 +144,8 @@ for (const copy of SHARE) {
       assert.deepEqual([others, await redis.hlen(key)], [[], 1]);
       assert.ok((await redis.pttl(key)) > 24 * HOUR_MS);
       await redis.pexpire(key, HOUR_MS);
-      const later = Date.now() + HOUR_MS * (1 + SHARE.indexOf(copy));
-      t.mock.method(Date, 'now', () => later);
+      const later = performance.now() + HOUR_MS * (1 + SHARE.indexOf(copy));
+      t.mock.method(performance, 'now', () => later);
       await add();
       assert.ok((await redis.pttl(key)) > 24 * HOUR_MS, 'an add in a later hour renews it');
     });

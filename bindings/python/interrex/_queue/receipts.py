@@ -8,14 +8,12 @@ from __future__ import annotations
 import os
 import secrets
 import threading
-import time
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from interrex import _interrex, fence
 
-_CLOCK_MAX = 8 * 10**15  # a test's clock may be set beyond what Lua can count exactly
 _KEPT_MAX = 100  # beyond this many registers, those without an open call are forgotten
 
 
@@ -23,7 +21,7 @@ def once(script: str, registers: int) -> str:
     """Return an adding script behind its receipt and its fences."""
     for _ in range(registers):
         script = fence.redis.before(script)
-    text: str = _interrex.fence("queue_receipt")
+    text = str(_interrex.fence("queue_receipt"))
     return text.replace("{registers}", str(registers)).replace("{script}", script)
 
 
@@ -67,8 +65,7 @@ class Ticket:
                 self._lane = lanes.free.pop()
             else:
                 self._lane, lanes.count = lanes.count, lanes.count + 1
-            now = min(time.time_ns() // 1000, _CLOCK_MAX)
-            self._number = sender.latest = max(sender.latest + 1, now)
+            self._number = sender.latest = max(sender.latest + 1, int(_interrex.now() * 1e6))
 
     def word(self, part: str = "") -> bytes:
         """Return the last argument of a call that is one script."""

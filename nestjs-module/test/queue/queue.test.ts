@@ -81,8 +81,12 @@ describe('fenced views on Redis', () => {
     return boot({
       imports: [
         BullModule.forRoot({ connection, prefix: name }),
-        LeaderElectionModule.forRoot({ name, redis: client ?? connection }),
-        LeaderElectionModule.forFeature({ name: 'reporting', redis: client ?? connection }),
+        LeaderElectionModule.forRoot({ name, namespace: 'interrex', redis: client ?? connection }),
+        LeaderElectionModule.forFeature({
+          name: 'reporting',
+          namespace: 'interrex',
+          redis: client ?? connection,
+        }),
         BullModule.registerQueue({ name: 'invoices' }),
         BullModule.registerQueueAsync({
           name: 'reports',

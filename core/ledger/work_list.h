@@ -31,7 +31,7 @@ enum {
 
 typedef struct irx__work_list {
     size_t count; /* above IRX__WORK_LISTED_MAX: it may have any work */
-    /* The names did not fit. The first two words stand for their number and the sum of their digests. */
+    /* The names did not fit. The first words are those of work_summary.h. */
     bool is_summary;
     uint32_t digests[IRX__WORK_LISTED_MAX];
 } irx__work_list;

@@ -372,6 +372,38 @@ static void neither_a_meta_nor_the_amount_of_work_hides_a_difference(void **stat
     }
 }
 
+static void a_summary_shows_which_of_two_sets_contains_the_other(void **state)
+{
+    (void)state;
+    enum { NAMES = 1000 };
+    uint32_t digests[NAMES + 20] = {IRX__WORK_UNNAMED};
+    for (size_t i = 1; i < NAMES + 20; i++) {
+        digests[i] = irx__work_digest_of((const char *)&i, sizeof i);
+    }
+    for (size_t length = 0; length <= IRX_OWN_META_MAX; length += IRX_OWN_META_MAX) {
+        const irx__work_list list =
+            through_a_row(&(irx__work_set){.digests = digests, .count = NAMES}, length);
+        for (size_t more = 1; more < 19; more++) {
+            const bool is_known = more <= (length == 0 ? 15 : 6);
+            irx__work_set own = {.digests = digests, .count = NAMES - more};
+            irx__work_difference found = irx__work_compare(&own, &list);
+            assert_true(found.other_has_more && found.other_lacks != is_known);
+            own.count = NAMES + more;
+            found = irx__work_compare(&own, &list);
+            assert_true(found.other_lacks && found.other_has_more != is_known);
+            assert_true(!is_known || found.lacking == digests[NAMES]);
+            own.digests = digests + 2;
+            found = irx__work_compare(&own, &list);
+            assert_true(found.other_lacks && found.other_has_more);
+            own = (irx__work_set){.digests = digests + more + 1, .count = NAMES - more};
+            assert_true(irx__work_compare(&own, &list).other_lacks);
+        }
+        const irx__work_difference found =
+            irx__work_compare(&(irx__work_set){.digests = digests + 1, .count = NAMES - 1}, &list);
+        assert_true(!found.other_lacks && !found.other_has_more && found.other_may_have_more);
+    }
+}
+
 static void a_queue_that_only_the_leader_s_code_fences_is_no_difference(void **state)
 {
     (void)state;
@@ -505,6 +537,7 @@ int main(void)
         cmocka_unit_test(a_leadership_that_comes_back_by_an_exit_moves_on_at_once),
         cmocka_unit_test(failed_work_moves_between_two_runs_of_a_lagging_job),
         cmocka_unit_test(neither_a_meta_nor_the_amount_of_work_hides_a_difference),
+        cmocka_unit_test(a_summary_shows_which_of_two_sets_contains_the_other),
         cmocka_unit_test(a_queue_that_only_the_leader_s_code_fences_is_no_difference),
         cmocka_unit_test(moves_are_bounded_and_all_work_is_done_or_reported),
     };

@@ -343,6 +343,27 @@ static void a_failure_is_inherited_across_a_jump_of_the_term(void **state)
     assert_true(is_failing() && page_has("'by':40005,'at'"));
 }
 
+static void fail_after_a_success_elsewhere(int64_t absent_ms)
+{
+    f.facts.leader_term = f.facts.token.term += 2;
+    f.facts.now_ms += absent_ms;
+    f.facts.wall_ms += absent_ms;
+    set_page("{'poll:p':{'outcome':'done','tick':1800000000000,'by':0}}");
+    advance();
+    keep_passing(40, IRX_PASS_FAILED);
+}
+
+static void a_brief_success_elsewhere_does_not_hide_a_member_s_failures(void **state)
+{
+    (void)state;
+    declare(SECOND);
+    keep_passing(40, IRX_PASS_FAILED);
+    fail_after_a_success_elsewhere(MINUTE);
+    assert_false(is_failing());
+    fail_after_a_success_elsewhere(4 * (int64_t)SECOND);
+    assert_true(is_failing());
+}
+
 static void hang_under(uint64_t term, int64_t ms)
 {
     f.facts.leader_term = f.facts.token.term = term;
@@ -420,6 +441,7 @@ int run_poll_cases(void)
         CASE(a_new_leader_inherits_its_predecessors_failure),
         CASE(an_older_failure_is_not_inherited),
         CASE(a_failure_is_inherited_across_a_jump_of_the_term),
+        CASE(a_brief_success_elsewhere_does_not_hide_a_member_s_failures),
         CASE(hangs_of_short_leaderships_add_up),
         CASE(a_downtime_after_an_unfinished_pass_is_no_debt),
         CASE(a_draining_leader_records_a_failure_at_once),

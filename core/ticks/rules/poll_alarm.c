@@ -38,8 +38,12 @@ bool irx__poll_enter_term(irx__poll *poll, const irx__tick_facts *facts)
     const bool is_same = token->term == facts->token.term &&
                          irx_id_equal(token->incarnation, facts->token.incarnation);
     if (facts->leads && !is_same) {
-        poll->term = (irx__poll_term){
-            .token = facts->token, .began_ms = facts->now_ms, .due_ms = facts->now_ms};
+        const bool is_back = poll->term.has_failed && IRX__RULE(TICK_POLL_BACK) &&
+                             facts->wall_ms - poll->term.failure.at_ms < poll->limit_ms;
+        poll->term = (irx__poll_term){.token = facts->token,
+                                      .began_ms = facts->now_ms,
+                                      .due_ms = facts->now_ms,
+                                      .former_owed_ms = is_back ? poll->term.owed_ms : INT64_MAX};
         owe_from(&poll->term, facts->now_ms, facts);
     }
     return facts->leads || (facts->holds && is_same);
@@ -117,6 +121,10 @@ static void fail(irx__poll *poll, const irx__failure *failure, const irx__tick_f
     irx__poll_term *term = &poll->term;
     end(poll, IRX_JOB_FAILED, facts->now_ms);
     term->has_failed = true;
+    /* A member that keeps taking the leadership back for its job would otherwise fail unreported. */
+    if (!term->is_cleared && term->former_owed_ms < term->owed_ms) {
+        owe_from(term, term->former_owed_ms, facts);
+    }
     irx__member_set_add(&term->failed_on, facts->short_id);
     term->failure = failure ? *failure : (irx__failure){};
     term->failure.tick = term->last.began_wall_ms;

@@ -23,7 +23,8 @@ typedef struct irx__poll_term {
     int64_t due_ms;  /* of the next pass */
     int64_t owed_ms; /* from when a success is owed, which may be in the future */
     int64_t owed_wall_ms;
-    int64_t failing_ms; /* since when `is_failing` */
+    int64_t former_owed_ms; /* of this member's previous leadership, if that counts */
+    int64_t failing_ms;     /* since when `is_failing` */
     int64_t success_wall_ms;
     bool has_failed; /* since `owed_ms`, here or on the predecessor */
     bool is_cleared; /* a success or a pause has made the predecessor's failure irrelevant */

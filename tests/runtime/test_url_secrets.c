@@ -237,6 +237,12 @@ static void an_escaped_url_keeps_its_host_however_often_it_is_masked(void **stat
          "GET /a?next=redis%3A%2F%2F***@h/1 failed"},
         {"\"redis:\\/\\/u:p@h\"", "\"redis:\\/\\/***@h\""},
         {"/a?next=https%3A%2F%2Fh%2Fb", "/a?next=https%3A%2F%2Fh%2Fb"},
+        {"429 for https://hooks.example/T01/madeUpSecret0123456789ab.",
+         "429 for https://hooks.example/T01/***."},
+        {"HTTP://a-host-with-a-long-name.example/bot1:madeUpSecret0123456789/send",
+         "HTTP://a-host-with-a-long-name.example/***/send"},
+        {"\"https:\\/\\/h\\/madeUpSecret0123456789ab\"", "\"https:\\/\\/h\\/***\""},
+        {"file:///app/a-file-with-a-long-name.js", "file:///app/a-file-with-a-long-name.js"},
         {"100% of C:\\a, %3A%2", "100% of C:\\a, %3A%2"},
     };
     (void)state;

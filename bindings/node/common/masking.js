@@ -14,9 +14,16 @@ const ESCAPED_LOGIN =
 const SECRET_PARAMETER =
   /((?:(?:[?&]|%3F|%26)[\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)|(?<!\(|, )(?:password|pwd|secret))(?:=|%3D))(?:'[^'\n]*'|"[^"\n]*"|[^\s&"']+)/gi;
 
-/** A parameter may be a secret, or a URL with one. @param {string} text */
+/** A webhook has its secret in the path. Python's clients name a path without its host. */
+const HTTP_PATH = /(https?:(?:\\?\/){2}[^\s/\\"?#]{0,300}|url: )((?:\\?\/[^\s/\\"'?#<>]*)+)/gi;
+const LONG_SEGMENT = /[^/\\]{20,}/g;
+
+/** A parameter or a part of a path may be a secret, or a URL with one. @param {string} text */
 function maskedParameters(text) {
-  return text.replace(ESCAPED_LOGIN, '$1***$2').replace(SECRET_PARAMETER, '$1***');
+  return text
+    .replace(ESCAPED_LOGIN, '$1***$2')
+    .replace(SECRET_PARAMETER, '$1***')
+    .replace(HTTP_PATH, (_, host, path) => host + path.replace(LONG_SEGMENT, '***'));
 }
 
 /** Hides the credentials of each URL. @param {string} text */

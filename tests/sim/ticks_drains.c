@@ -57,6 +57,36 @@ static void so_does_one_that_waits_for_other_work(void **state)
     assert_false(f.needs.is_busy);
 }
 
+static void a_slow_store_gets_no_note_just_before_the_drain_limit(void **state)
+{
+    (void)state;
+    ASK(.job = "b", .tick = NOW);
+    f.facts.drain_limit_ms = 5000;
+    f.delays_writes = true;
+    begin_drain();
+    pass_time(2000);
+    const int writes = f.writes;
+    answer_write(IRX__WRITE_CONFIRMED);
+    pass_time(2900);
+    assert_int_equal(f.writes, writes);
+}
+
+static void a_run_that_ends_during_a_write_keeps_its_page_beyond_the_drain(void **state)
+{
+    (void)state;
+    const request *run = ASK(.job = "b", .tick = NOW);
+    f.delays_writes = f.facts.is_stopping = true;
+    begin_drain();
+    pass_time(500);
+    end_request(run, IRX_JOB_DONE);
+    f.facts.holds = false;
+    advance();
+    assert_true(f.needs.claims_pages);
+    f.delays_writes = false;
+    answer_write(IRX__WRITE_CONFIRMED);
+    assert_true(page_has("'outcome':'done'") && !f.needs.claims_pages);
+}
+
 static void the_latest_tick_outlasts_a_drain(void **state)
 {
     (void)state;
@@ -228,6 +258,8 @@ int run_drain_cases(void)
     static const struct CMUnitTest tests[] = {
         CASE(a_leader_notes_a_long_drain_and_renews_the_note),
         CASE(so_does_one_that_waits_for_other_work),
+        CASE(a_slow_store_gets_no_note_just_before_the_drain_limit),
+        CASE(a_run_that_ends_during_a_write_keeps_its_page_beyond_the_drain),
         CASE(the_latest_tick_outlasts_a_drain),
         CASE(also_on_a_leader_that_resigns),
         CASE(and_on_a_standby_that_is_frozen_meanwhile),

@@ -156,7 +156,7 @@ static void nothing_is_made_up_for_a_new_or_changed_schedule(void **state)
     irx_once once = {.tick = 100, .next = 200, .schedule = "r", .mode = IRX_ONCE_CATCH_UP};
     assert_int_equal(outcome(0, once)->attempt, 0);
     assert_int_equal(outcome(0, once)->attempt, 0);
-    once = (irx_once){.tick = 199, .next = 600, .schedule = "s", .mode = IRX_ONCE_CATCH_UP};
+    once = (irx_once){.tick = 99, .next = 600, .schedule = "s", .mode = IRX_ONCE_CATCH_UP};
     assert_int_equal(outcome(0, once)->attempt, 0);
     assert_int_equal(w.reports, 0);
     once = (irx_once){.tick = 700, .next = 800, .schedule = "s", .mode = IRX_ONCE_ANNOUNCE};

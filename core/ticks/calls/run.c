@@ -156,9 +156,6 @@ int irx__run_end_as(irx__ticks *ticks, irx__run *run, irx_job_outcome outcome, b
 
 static void step_ending(irx__ticks *ticks, irx__run *run)
 {
-    if (run->end.is_finished && !ticks->facts.holds) {
-        irx__call_needs_pages(ticks, &run->call, true);
-    }
     irx__call_await(ticks, &run->call, irx__apply_end(ticks, run, irx__end_judge(ticks, run)),
                     NULL);
 }
@@ -216,6 +213,10 @@ void irx__run_expire(irx__ticks *ticks, irx__run *run)
     irx__call *call = &run->call;
     const bool waits = run->state == IRX__RUN_WAITING;
     irx__grace_advance(ticks, run);
+    /* Here, because a run makes no step while its page is being written. */
+    if (run->state == IRX__RUN_ENDING && run->end.is_finished && !facts->holds) {
+        irx__call_needs_pages(ticks, call, true);
+    }
     const bool is_kept = waits && run->kept.is_on && IRX__RULE(TICK_KEPT);
     if (is_kept || call->is_written || run->state == IRX__RUN_RUNNING) {
         return;

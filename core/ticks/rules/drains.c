@@ -4,7 +4,7 @@
 #include "interrex_engine.h"
 #include "ticks/rules/rules.h"
 
-enum { NOTED_AFTER_MS = 250, RENEW_MS = 1000 };
+enum { NOTED_AFTER_MS = 250, RENEW_MS = 1000, LAST_WRITES = 2 };
 
 /* In a rolling deploy, a leader can begin to drain before it has run the ticks of its predecessor's drain. A
  * page has one note, so the new one begins earlier by the length of that drain. */
@@ -18,6 +18,15 @@ static int64_t noted_from(const irx__ticks *ticks)
     return IRX__RULE(TICK_DRAIN_CHAINED)
                ? began_ms - irx__ticks_drained_ms(ticks, began_ms, IRX_GRACE_DEFAULT_MS)
                : began_ms;
+}
+
+/* A run's end has to wait for the write before it, and might then miss the drain limit. */
+static bool would_delay_ends(const irx__ticks *ticks)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    const int64_t left_ms = ticks->drain.began_ms + facts->drain_limit_ms - facts->now_ms;
+    return ticks->pages[0].drain.term == facts->token.term && left_ms > 0 &&
+           left_ms < LAST_WRITES * ticks->pages[0].last_write_ms && IRX__RULE(TICK_DRAIN_YIELDS);
 }
 
 irx__drain_verdict irx__drain_judge(irx__ticks *ticks)
@@ -39,7 +48,9 @@ irx__drain_verdict irx__drain_judge(irx__ticks *ticks)
     /* The page cannot time the renewals, because a full one drops the note. */
     if (facts->now_ms >= ticks->drain.notes_at_ms && irx__page_is_writable(ticks, ticks->pages)) {
         ticks->drain.notes_at_ms = facts->now_ms + RENEW_MS;
-        verdict.note = (irx__drain_note){facts->token.term, noted_from(ticks), facts->wall_ms};
+        if (!would_delay_ends(ticks)) {
+            verdict.note = (irx__drain_note){facts->token.term, noted_from(ticks), facts->wall_ms};
+        }
     }
     irx__ticks_await(ticks, ticks->drain.notes_at_ms);
     verdict.needs_page = facts->now_ms >= ticks->drain.began_ms + NOTED_AFTER_MS;

@@ -9,6 +9,7 @@ typedef struct irx__owed_terms {
     const char *schedule;
     bool has_calendar; /* its scheduler names past ticks; otherwise `latest` is only a time */
     int64_t latest;    /* the latest tick that is due */
+    int64_t next;      /* the one after it */
     int64_t first;     /* the first tick after the job was declared here; 0: unknown */
 
     bool waits;        /* for its earlier runs */

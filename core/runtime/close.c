@@ -8,6 +8,10 @@
 
 #include <string.h>
 
+enum { STEP_MS = 20 };
+static constexpr int64_t MILLISECOND_NS = 1000000;
+static constexpr int64_t DRAIN_MOST_NS = 5000 * MILLISECOND_NS;
+
 static int detach(void *argument)
 {
     irx__election_detach(argument);
@@ -34,6 +38,36 @@ static bool wait_until_quiet(irx_election *e, const struct timespec *until)
     }
     const bool is_quiet = e->quiet;
     pthread_mutex_unlock(&e->lock);
+    return is_quiet;
+}
+
+typedef struct patience {
+    const irx_election *election;
+    int64_t began_ns;
+} patience;
+
+/* On the loop thread. A close that follows a signal may use what its drain has left. */
+static int waits_on(void *argument)
+{
+    const patience *p = argument;
+    const irx_election *e = p->election;
+    const int64_t now_ns = irx__clock_boot_ns(), extra_ns = IRX__ANSWERED_LIMIT_MS * MILLISECOND_NS;
+    const int64_t drain_ns =
+        e->options.drain_limit_ns < DRAIN_MOST_NS ? e->options.drain_limit_ns : DRAIN_MOST_NS;
+    const int64_t drain_end_ns = e->flow.drain_began_ns + drain_ns;
+    const bool follows_drain = e->flow.drain_began_ns > 0 && p->began_ns < drain_end_ns + extra_ns;
+    return e->hub && now_ns - e->hub->answered_ns < IRX__RELEASE_LIMIT_MS * MILLISECOND_NS &&
+           now_ns < (follows_drain ? drain_end_ns : p->began_ns) + extra_ns;
+}
+
+/* A run whose end goes unrecorded is repeated, so a store that is only distant gets more time. */
+static bool wait_while_answered(irx_election *e, int64_t began_ns)
+{
+    bool is_quiet = false;
+    while (!is_quiet && irx__loop_call(e->loop, waits_on, &(patience){e, began_ns})) {
+        const struct timespec step = irx__clock_wait_until(STEP_MS);
+        is_quiet = wait_until_quiet(e, &step);
+    }
     return is_quiet;
 }
 
@@ -70,6 +104,7 @@ static void close_batch(irx_election *const *elections, size_t count)
 {
     const struct timespec soon = irx__clock_wait_until(IRX__CLOSE_LIMIT_MS);
     const struct timespec late = irx__clock_wait_until(IRX__RELEASE_LIMIT_MS);
+    const int64_t began_ns = irx__clock_boot_ns();
     bool leads[IRX__CLOSE_BATCH];
     bool hurries[IRX__CLOSE_BATCH];
     for (size_t i = 0; i < count; i++) {
@@ -86,7 +121,9 @@ static void close_batch(irx_election *const *elections, size_t count)
             irx__election_release(e, true);
             continue;
         }
-        const bool is_quiet = wait_until_quiet(e, leads[i] && !hurries[i] ? &late : &soon);
+        const bool is_patient = leads[i] && !hurries[i];
+        const bool is_quiet = wait_until_quiet(e, is_patient ? &late : &soon) ||
+                              (is_patient && wait_while_answered(e, began_ns));
         if (!is_quiet && (leads[i] || hurries[i])) {
             note_hung(store_of(e));
         }
@@ -100,6 +137,11 @@ bool irx__election_has_work(irx_election *e)
 {
     return e && !atomic_load(&e->forked) &&
            (atomic_load(&e->work) > 0 || irx__features_are_busy(e, IRX__WAIT_EXIT));
+}
+
+unsigned irx__election_work_count(irx_election *e)
+{
+    return e ? atomic_load(&e->work) : 0;
 }
 
 void irx__election_note_exit(irx_election *e)

@@ -9,6 +9,8 @@
 /* Whether a close could release something under running work: leader work, a job, a call or a lock.
  * Any thread. False for null, and after a fork. */
 bool irx__election_has_work(irx_election *election);
+/* The pieces of leader work and the calls that run, without jobs. Any thread. */
+unsigned irx__election_work_count(irx_election *election);
 /* The stop that follows stands for a close, so it is no clean shutdown: the running work may have caused
  * the exit. It does nothing if the program has stopped the election itself. Any thread; null is allowed. */
 void irx__election_note_exit(irx_election *election);

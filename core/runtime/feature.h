@@ -31,8 +31,8 @@ typedef enum irx__notice {
 
 /* What a feature can hold up. */
 typedef enum irx__wait {
-    IRX__WAIT_STOP,   /* a stop, before the engine hears of it */
-    IRX__WAIT_DRAIN,  /* the drain of a close, in which the application's work no longer counts */
+    IRX__WAIT_STOP, /* a stop, before the engine hears of it */
+    IRX__WAIT_DRAIN, /* a drain, even that of a close, in which the application's work no longer counts */
     IRX__WAIT_CLOSE,  /* the end of a close */
     IRX__WAIT_EXIT,   /* the close at a process's exit; asked in the exiting thread */
     IRX__WAIT_RELEASE /* the closing thread, in which this is asked, for as long as a leader would */

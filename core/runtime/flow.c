@@ -136,6 +136,18 @@ static int64_t patience_ns(const irx_election *e, const irx_op *op)
     return e->options.timeout_ns / (irx__holds(e, NULL) ? 6 : 2);
 }
 
+/* A member's pages and locks are released up to a round trip after its own stop. */
+static bool hurries(irx_election *e)
+{
+    irx_election *member = e->owner ? e->owner : e;
+    const int64_t now_ns = irx__clock_boot_ns();
+    if (member->snapshot.last.role == IRX_ROLE_DRAINING || member->closing ||
+        (member->active && !member->wanted_told)) {
+        member->flow.hurries_until_ns = now_ns + IRX__ANSWERED_LIMIT_MS * INT64_C(1000000);
+    }
+    return now_ns < member->flow.hurries_until_ns;
+}
+
 static void submit(irx_election *e, const irx_op *op)
 {
     irx__hub *hub = e->hub;
@@ -143,6 +155,7 @@ static void submit(irx_election *e, const irx_op *op)
     if (at->state != IRX__HUB_UP || at->generation != op->generation) {
         return; /* the engine is about to hear that this connection is gone */
     }
+    e->seat.hurries = hub->class->has_queue && hurries(e);
     e->in_flight++;
     hub->in_flight++;
     irx_op stamped = *op;

@@ -6,6 +6,8 @@
 
 /* How long a close waits for a standby's LEAVE, and for a leader's RELEASE. */
 enum { IRX__CLOSE_LIMIT_MS = 50, IRX__RELEASE_LIMIT_MS = 1000 };
+/* While the store answers. The manual promises an end within two seconds after the drain limit. */
+enum { IRX__ANSWERED_LIMIT_MS = 1900 };
 
 typedef struct irx__flow {
     uint64_t op_id;   /* of the operation that waits for its turn; 0: none */
@@ -13,8 +15,10 @@ typedef struct irx__flow {
     bool op_joins;    /* it changes the member table: see delays_join */
     int64_t op_by_ns; /* when it is sent at the latest */
     int64_t queued_until_ns; /* until when the one that was sent last may wait in the backend */
-    int64_t requests_ns;     /* until when the requests of an ending session get turns */
-    int64_t end_ns;          /* until when its operations wait for them */
+    int64_t drain_began_ns;  /* of the latest; 0: none */
+    int64_t hurries_until_ns;
+    int64_t requests_ns; /* until when the requests of an ending session get turns */
+    int64_t end_ns;      /* until when its operations wait for them */
 } irx__flow;
 
 /* All on the loop thread. */

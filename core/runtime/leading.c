@@ -180,7 +180,7 @@ void irx__work_end(irx_election *e)
     while (work > 0 && !atomic_compare_exchange_weak(&e->work, &work, work - 1)) {
         continue; /* an end without a beginning counts for nothing */
     }
-    if (work == 1 || work == 2) { /* the other piece may be a feature's, which waits for this one */
+    if (work == 1) {
         wake_if_draining(e);
     }
 }

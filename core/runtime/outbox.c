@@ -181,6 +181,9 @@ static void take_send(irx_election *e, irx__request *request)
     }
     if (request->is_frame) {
         message.kind = IRX_MESSAGE_FRAME;
+    }
+    /* A broadcast gets no reply, and on PostgreSQL any role can read it. The address is the key to all calls. */
+    if (request->is_frame && !irx_id_none(message.to)) {
         message.holder =
             e->class->reply_address ? e->class->reply_address(e->hub->medium) : irx__own_process(e);
     }

@@ -155,6 +155,19 @@ bool irx__pages_act_as(const irx__pages *pages, irx__page_role role)
     return false;
 }
 
+bool irx__pages_precede_release(const irx__pages *pages)
+{
+    for (size_t i = 0; i < pages->count; i++) {
+        irx_election *page = pages->elections[i];
+        const bool is_sent = irx__view_of(page)->class->has_queue &&
+                             !irx__view_of(page)->wanted_told && !irx__holds(page, NULL);
+        if (pages->roles[i] == IRX__PAGE_OWN && !irx__election_is_at_rest(page) && !is_sent) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool irx__pages_are_read(const irx__pages *pages)
 {
     for (size_t i = 0; i < pages->count; i++) {

@@ -27,6 +27,8 @@ bool irx__pages_steer(irx_election *owner, irx__pages *pages, size_t count, irx_
 void irx__pages_read_rarely(irx__pages *pages, bool is_rare);
 /* Does any page still take part in this role? */
 bool irx__pages_act_as(const irx__pages *pages, irx__page_role role);
+/* Whether the leadership's release has to wait for a page's. A backend with a queue keeps their order itself. */
+bool irx__pages_precede_release(const irx__pages *pages);
 /* Has the store answered for each open page since its start? */
 bool irx__pages_are_read(const irx__pages *pages);
 /* Takes the pages' events: outcomes of writes go to `ticks`, and requests to the owner's application. */

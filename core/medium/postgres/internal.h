@@ -93,17 +93,20 @@ struct irx_medium {
     size_t waiting_bytes;
     irx__pg_task **asked; /* the statement under way, by the index of its answer; null: told */
     size_t asked_count;
+    bool asked_mixed;    /* they are of any kinds, and each has its own statement */
     bool asked_crowd;    /* they are JOINs or LEAVEs of one election, in one statement */
     size_t readings_max; /* whose rows may come in one answer: fewer after one that was too large */
     bool waited;         /* the last statement may have waited for a row */
     int64_t no_wait_until_ns; /* somebody keeps rows: renewals do not wait for them before that */
     uint64_t answers;         /* of the connection for commands, ever: it moves on */
+    int64_t asked_ns;         /* when the last statement left */
+    int64_t answered_ns;      /* when the last answer came */
     int64_t told_ns;          /* when a seat last heard that the server had done what it asked */
     unsigned planned;         /* how far plan.c is */
-    ev_timer soon;            /* fed, never started: runs once the loop's present round is over */
-    ev_timer deadline;        /* of the task that expires first */
-    bool watches_others;      /* than the lines know of: they are to be given anew */
-    bool asks_for_all;        /* nobody can wait here: there is no PL/pgSQL */
+    ev_timer soon;       /* runs once the loop's present round is over, or after a hurry's pause */
+    ev_timer deadline;   /* of the task that expires first */
+    bool watches_others; /* than the lines know of: they are to be given anew */
+    bool asks_for_all;   /* nobody can wait here: there is no PL/pgSQL */
     irx__pg_line lines[IRX_PG_LINES + 1]; /* the last one asks for all who have none */
 };
 

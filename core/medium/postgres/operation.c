@@ -24,27 +24,47 @@ static void fail(irx_medium *medium, int code, const char *what)
     irx__pg_fail(irx__pg_command(medium), &error);
 }
 
-static void ask_send(irx_medium *medium, const irx__pg_task *task)
+enum { KEY_SIZE = 24, SEND_VALUES = 3 };
+
+static irx__pg_values values_of_send(const irx__pg_task *task, char key[KEY_SIZE])
 {
-    const irx__pg_statement statement = irx__pg_statement_of(medium, IRX_PG_SEND);
-    char key[24];
-    snprintf(key, sizeof key, "%lld", (long long)irx__pg_process_key(task->process));
-    irx__pg_ask(irx__pg_command(medium), &statement, 3,
-                (const char *const[]){task->channel, task->payload, task->everybody ? NULL : key});
+    if (task->audience) {
+        return (irx__pg_values){.count = SEND_VALUES,
+                                .list = {task->seat->name, task->payload,
+                                         task->audience == IRX_TO_FOLLOWERS ? "1" : "0"}};
+    }
+    snprintf(key, KEY_SIZE, "%lld", (long long)irx__pg_process_key(task->process));
+    return (irx__pg_values){.count = SEND_VALUES,
+                            .list = {task->channel, task->payload, task->everybody ? NULL : key}};
 }
 
-/* Operations of a kind that has no statement for many. */
+static unsigned statement_of_task(const irx__pg_task *task)
+{
+    return task->audience ? IRX_PG_SEND_ALL : task->is_send ? IRX_PG_SEND : (unsigned)task->op.kind;
+}
+
+static void ask_send(irx_medium *medium, const irx__pg_task *task)
+{
+    const irx__pg_statement statement = irx__pg_statement_of(medium, statement_of_task(task));
+    char key[KEY_SIZE];
+    const irx__pg_values values = values_of_send(task, key);
+    irx__pg_ask(irx__pg_command(medium), &statement, values.count, values.list);
+}
+
+/* One transaction, with a statement for each task. */
 static void ask_together(irx_medium *medium, const irx__pg_question *questions, size_t count)
 {
     irx__pg_connection *connection = irx__pg_command(medium);
-    const irx__pg_statement statement =
-        irx__pg_statement_of(medium, (unsigned)questions[0].op->kind);
     irx__pg_text text = {0};
-    irx__pg_values values;
     bool good = true;
 
     for (size_t i = 0; i < count && good; i++) {
-        good = irx__pg_values_of(&values, &questions[i], 1, medium->server.config.max_members) == 0;
+        const irx__pg_task *task = medium->asked[i];
+        const irx__pg_statement statement = irx__pg_statement_of(medium, statement_of_task(task));
+        char key[KEY_SIZE];
+        irx__pg_values values = task->is_send ? values_of_send(task, key) : (irx__pg_values){};
+        good = task->is_send ||
+               irx__pg_values_of(&values, &questions[i], 1, medium->server.config.max_members) == 0;
         if (good) {
             irx__pg_put_statement(&text, connection, &statement, values.count, values.list);
             irx__pg_values_free(&values);
@@ -77,7 +97,8 @@ static void ask_operations(irx_medium *medium)
     irx__pg_task *const *tasks = medium->asked;
     size_t count = medium->asked_count;
     irx__pg_question *questions = calloc(count, sizeof *questions);
-    const bool is_one = medium->asked_crowd || irx__pg_takes_many(tasks[0]->op.kind);
+    const bool is_one =
+        !medium->asked_mixed && (medium->asked_crowd || irx__pg_takes_many(tasks[0]->op.kind));
     irx__pg_values values;
 
     if (!questions) {
@@ -97,13 +118,14 @@ static void ask_operations(irx_medium *medium)
             .members_version =
                 ear->table.is_asked ? "-1" : ear->table.version, /* see members.sql */
             .value_version = seat->value_version,
+            .is_mixed = medium->asked_mixed && count > 1,
         };
         ear->table.is_asked = is_one;
     }
     for (size_t i = 0; i < count; i++) {
         tasks[i]->ear->table.is_asked = false;
     }
-    if (count > 1 && !is_one) {
+    if (medium->asked_mixed || (count > 1 && !is_one)) {
         ask_together(medium, questions, count);
     } else if (irx__pg_values_of(&values, questions, count, medium->server.config.max_members) !=
                0) {
@@ -193,8 +215,9 @@ void irx__pg_pump(irx_medium *medium)
     uint64_t serial = connection->serial;
 
     while (connection->serial == serial && connection->state == IRX_PG_READY && !connection->busy &&
-           !connection->has_failed && irx__pg_gather(medium)) {
+           !connection->has_failed && !irx__pg_hurry_pauses(medium) && irx__pg_gather(medium)) {
         irx__pg_task *first = medium->asked[0];
+        medium->asked_ns = irx__clock_boot_ns();
         if (first->refused) {
             medium->asked_count = 0; /* nothing is asked, so the next one may */
             irx__pg_tell_sent(medium, first, IRX_EFULL);
@@ -203,7 +226,7 @@ void irx__pg_pump(irx_medium *medium)
             if (!irx__pg_ask_locks(medium, first)) {
                 fail(medium, IRX_ENOMEM, "out of memory for a statement");
             }
-        } else if (first->is_send) {
+        } else if (first->is_send && !medium->asked_mixed) {
             ask_send(medium, first);
         } else {
             start_limits(medium);
@@ -211,7 +234,9 @@ void irx__pg_pump(irx_medium *medium)
         }
     }
     if (connection->serial == serial) {
-        irx__pg_plan_ahead(medium);
+        if (!medium->waiting.first) {
+            irx__pg_plan_ahead(medium);
+        }
         arm_deadline(medium);
     }
 }
@@ -288,6 +313,7 @@ static irx__pg_task *new_task(irx_medium *medium, irx_seat *seat, size_t payload
         return NULL;
     }
     task->seat = seat;
+    task->hurries = seat->hurries;
     task->ear = irx__pg_seat_of(seat)->ear;
     return task;
 }
@@ -330,6 +356,16 @@ void irx__pg_send(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
     if (irx__pg_command(medium)->state != IRX_PG_READY) {
         return; /* its end is told, or about to be */
     }
+    irx_message message;
+    unsigned char addressed[IRX_PG_PAYLOAD_MAX];
+    const bool is_private = irx_id_none(to) &&
+                            irx_message_decode(bytes, length, &message) == IRX_DECODED &&
+                            message.kind == IRX_MESSAGE_DATA;
+    if (is_private) {
+        message.to = message.from; /* send_all.sql puts each receiver in its place */
+        length = irx_message_encode(&message, addressed, sizeof addressed);
+        bytes = addressed;
+    }
     bool refused = medium->waiting_bytes + length > IRX_PG_TALK_MAX;
     task = new_task(medium, seat, refused ? 0 : IRX_BASE64_LENGTH(length));
     if (!task) {
@@ -338,6 +374,7 @@ void irx__pg_send(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
     task->is_send = true;
     task->refused = refused;
     task->everybody = irx_id_none(to);
+    task->audience = is_private ? message.audience : 0;
     task->process = process;
     task->ticket = ticket;
     if (task->everybody) {

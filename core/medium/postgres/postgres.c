@@ -184,7 +184,7 @@ static void postgres_close(irx_medium *medium)
     postgres_disconnect(medium, IRX_CHANNEL_COMMAND);
     postgres_disconnect(medium, IRX_CHANNEL_PRESENCE);
     irx__pg_watch_close(medium);
-    ev_clear_pending(medium->server.config.loop, &medium->soon);
+    ev_timer_stop(medium->server.config.loop, &medium->soon);
     irx__server_close(medium);
 }
 

@@ -268,6 +268,7 @@ static void add_operation(writer *to, const irx__pg_question *question, uint32_t
         add_own(to, question);
         add_id(to, question->op->successor);
         add_flag(to, question->op->leave);
+        add_flag(to, question->is_mixed);
         break;
     case IRX_OP_PUBLISH: add_publish(to, question); break;
     case IRX_OP_FORGET: add_text(to, question->channel); break;

@@ -15,6 +15,7 @@ typedef struct irx__pg_question {
     size_t meta_length;
     const char *members_version; /* of the table that the sender has; null or empty: none */
     irx_version value_version;
+    bool is_mixed; /* its transaction has operations of other kinds */
 } irx__pg_question;
 
 enum { IRX_PG_VALUES_MAX = 24 };

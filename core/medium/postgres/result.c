@@ -58,18 +58,16 @@ static int tell_answer(irx_medium *medium, const irx__pg_task *task, irx__answer
 
 /* ---- answers --------------------------------------------------------------------------------- */
 
-static void told_send(irx_medium *medium, const irx__pg_task *task, const irx__pg_outcome *outcome)
+static void take_send_row(irx_medium *medium, const irx__pg_rows *rows, int row)
 {
-    const irx__pg_rows *rows = outcome->rows;
+    irx__pg_task *task = medium->asked[row];
+    medium->asked[row] = NULL;
     size_t length = 0;
-    const char *left;
-
-    if (!rows) {
-        irx__pg_tell_sent(medium, task, outcome->why.code);
-        return;
+    const char *left = rows->columns >= 1 ? rows->cell(rows->source, row, 0, &length) : NULL;
+    if (task->seat) {
+        irx__pg_tell_sent(medium, task, !left ? IRX_EPROTOCOL : left[0] == 't' ? 0 : IRX_ENOMEMBER);
     }
-    left = rows->rows == 1 && rows->columns >= 1 ? rows->cell(rows->source, 0, 0, &length) : NULL;
-    irx__pg_tell_sent(medium, task, !left ? IRX_EPROTOCOL : left[0] == 't' ? 0 : IRX_ENOMEMBER);
+    free(task);
 }
 
 /* One row of an answer; the task that it answers is settled by it. *another: the store that answers
@@ -82,10 +80,14 @@ static void take_row(irx_medium *medium, const irx__pg_rows *rows, int row, bool
     irx_error why;
     /* Rows are in the order of the questions; the answer says so itself, and is checked. */
     const irx__pg_task *expected = (size_t)row < count ? medium->asked[row] : NULL;
+    if (expected && expected->is_send) {
+        take_send_row(medium, rows, row);
+        return;
+    }
     const char *name = expected && expected->seat ? expected->seat->name : "";
     int code =
         irx__pg_read_answer(rows, row, count, medium->texts.ledger, name, &whose, &answer, &why);
-    if (expected && !irx__pg_takes_many(expected->op.kind)) {
+    if (expected && (medium->asked_mixed || !irx__pg_takes_many(expected->op.kind))) {
         whose.index = (size_t)row; /* an answer of its own, to one question */
     }
     irx__pg_task *task = whose.index < count ? medium->asked[whose.index] : NULL;
@@ -204,7 +206,7 @@ static size_t company_next(const irx_medium *medium, const irx__pg_outcome *outc
     if (outcome->rows || !outcome->harmless || medium->asked_count < 2) {
         return 0;
     }
-    if (!irx__pg_takes_many(kind_asked(medium))) {
+    if (medium->asked_mixed || !irx__pg_takes_many(kind_asked(medium))) {
         return !medium->asked_crowd || is_about_one(outcome) ? 1 : 0;
     }
     return is_about_one(outcome) ? medium->asked_count / 2 : 0;
@@ -229,6 +231,10 @@ static void tell_rest(irx_medium *medium, const irx__pg_task *task, const irx__p
     irx_outcome status = IRX_RESULT_UNKNOWN;
     irx_error why = outcome->why;
 
+    if (task->is_send) {
+        irx__pg_tell_sent(medium, task, outcome->rows ? IRX_EPROTOCOL : why.code);
+        return;
+    }
     if (task->busy) {
         tell_held(medium, task);
         return;
@@ -309,18 +315,18 @@ void irx__pg_answered(irx_medium *medium, const irx__pg_outcome *outcome)
     irx_error why = outcome->why;
     bool planned = medium->asked_count == 0; /* ahead: a refusal is told when it is asked */
     bool another = false;
-    bool misplaced = is_misplaced(outcome, kind_asked(medium) == IRX_OP_READ);
+    bool misplaced =
+        is_misplaced(outcome, !medium->asked_mixed && kind_asked(medium) == IRX_OP_READ);
 
     medium->answers++;
+    medium->answered_ns = irx__clock_boot_ns();
     note_wait(medium, outcome);
-    if (medium->asked_count == 1 && medium->asked[0]->is_send) {
+    if (medium->asked_count == 1 && medium->asked[0]->locks) {
         irx__pg_task *task = medium->asked[0];
         medium->asked_count = 0;
-        if (task->seat && task->locks) {
+        if (task->seat) {
             medium->told_ns = irx__clock_boot_ns();
             another = irx__pg_tell_locks(task->locks, outcome);
-        } else if (task->seat) {
-            told_send(medium, task, outcome);
         }
         free(task);
     } else {

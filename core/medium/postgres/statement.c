@@ -37,6 +37,7 @@ static const char *const sources[IRX_PG_STATEMENTS] = {
     [IRX_PG_SETTINGS] = irx__sql_settings,
     [IRX_PG_RENEW_ONE] = irx__sql_renew_one,
     [IRX_PG_SEND] = irx__sql_send,
+    [IRX_PG_SEND_ALL] = irx__sql_send_all,
     [IRX_PG_WAIT] = irx__sql_wait,
     [IRX_PG_NAMES] = irx__sql_names,
     [IRX_PG_GONE] = irx__sql_gone,

@@ -16,6 +16,7 @@ enum {
     IRX_PG_JOIN_MANY,              /* JOIN of several members of one election */
     IRX_PG_PUBLISH_MANY,           /* PUBLISH for several elections */
     IRX_PG_SIGHTING,               /* when the epoch was first seen */
+    IRX_PG_SEND_ALL,               /* an application's message to all members */
     IRX_PG_LOCKS,                  /* one for each irx__lock_op */
     IRX_PG_LOCK_TAKEN = IRX_PG_LOCKS + 3,
     IRX_PG_STATEMENTS

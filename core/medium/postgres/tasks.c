@@ -16,9 +16,6 @@
  * take a thousand elections longer than an operation may last. */
 enum { RENEWALS_MAX = 1000, TOGETHER_MAX = 50 };
 
-/* Bytes of the values in one statement, which renewals have to wait for. */
-enum { VALUES_MAX = 256 << 10 };
-
 /* From so many seats at one election, their JOINs or LEAVEs share a statement, because each statement
  * rewrites the whole member table. Fewer save more by sharing a commit with other elections. */
 enum { CROWD_MIN = 8 };
@@ -34,9 +31,12 @@ void irx__pg_append_task(irx_medium *medium, irx__pg_task *task)
 void irx__pg_put_back(irx_medium *medium, irx__pg_task *task)
 {
     IRX__QUEUE_PREPEND(&medium->waiting, task);
+    if (task->is_send) {
+        medium->waiting_bytes += strlen(task->payload);
+    }
 }
 
-static irx__pg_task *take_out(irx_medium *medium, irx__pg_task *task)
+irx__pg_task *irx__pg_take_out(irx_medium *medium, irx__pg_task *task)
 {
     IRX__QUEUE_REMOVE(&medium->waiting, task);
     if (task->is_send) {
@@ -133,16 +133,16 @@ static void gather_others(irx_medium *medium, const irx__pg_task *first, size_t 
          task = next) {
         next = task->next;
         if (!task->seat) {
-            free(take_out(medium, task));
+            free(irx__pg_take_out(medium, task));
             continue;
         }
         irx__pg_seat *mine = irx__pg_seat_of(task->seat);
-        bool taken =
-            !mine->waits && goes_with(task, first) && bytes + task->op.length <= VALUES_MAX;
+        bool taken = !mine->waits && goes_with(task, first) &&
+                     bytes + task->op.length <= IRX_PG_VALUES_BYTES_MAX;
         mine->waits = mine->waits || !overtakes || !is_applications(task);
         if (taken) {
             bytes += task->op.length;
-            medium->asked[medium->asked_count++] = take_out(medium, task);
+            medium->asked[medium->asked_count++] = irx__pg_take_out(medium, task);
         }
     }
     forget_waits(medium);
@@ -196,13 +196,18 @@ static int by_name(const void *left, const void *right)
 bool irx__pg_gather(irx_medium *medium)
 {
     while (medium->waiting.first && !medium->waiting.first->seat) {
-        free(take_out(medium, medium->waiting.first));
+        free(irx__pg_take_out(medium, medium->waiting.first));
     }
     if (!medium->waiting.first || !has_room(medium)) {
         return false;
     }
-    irx__pg_task *urgent = find_urgent(medium);
-    irx__pg_task *first = take_out(medium, urgent ? urgent : medium->waiting.first);
+    medium->asked_crowd = false;
+    medium->asked_mixed = irx__pg_hurry_gather(medium);
+    if (medium->asked_mixed) {
+        return true;
+    }
+    irx__pg_task *urgent = medium->waiting.first->was_passed ? NULL : find_urgent(medium);
+    irx__pg_task *first = irx__pg_take_out(medium, urgent ? urgent : medium->waiting.first);
     /* Readings keep their turn after a renewal: a leader does not renew while it waits for one. */
     medium->waited = first->alone || (medium->waited && is_renewal(first));
     medium->asked[0] = first;
@@ -250,7 +255,7 @@ void irx__pg_forget_seat(irx_medium *medium, const irx_seat *seat)
 void irx__pg_drop_tasks(irx_medium *medium)
 {
     while (medium->waiting.first) {
-        free(take_out(medium, medium->waiting.first));
+        free(irx__pg_take_out(medium, medium->waiting.first));
     }
     for (size_t i = 0; i < medium->asked_count; i++) {
         irx__pg_settle_asked(medium, i);

@@ -10,6 +10,8 @@ struct irx__pg_task {
     irx_seat *seat;   /* null: detached, nobody is to be told */
     irx__pg_ear *ear; /* of its election, which outlasts the seat while it has others; else null */
     bool is_send;
+    bool hurries;                  /* as its seat did */
+    bool was_passed;               /* by a hurried transaction */
     struct irx__lock_batch *locks; /* with is_send, since it takes its turn as a message does */
     unsigned preparations; /* how many of their statements have had their turn to be prepared */
     /* an operation */
@@ -24,7 +26,8 @@ struct irx__pg_task {
     bool expired; /* its deadline passed while it was under way, and that was told */
     /* a message */
     bool everybody;
-    bool refused; /* too much waits already: told in its turn */
+    irx_audience audience; /* with `everybody`, of an application's message; else 0 */
+    bool refused;          /* too much waits already: told in its turn */
     irx_id process;
     uint64_t ticket;
     char channel[IRX_PG_CHANNEL_MAX];
@@ -33,6 +36,8 @@ struct irx__pg_task {
 
 /* Bytes of messages that may wait. */
 enum { IRX_PG_TALK_MAX = 8 << 20 };
+/* Bytes of the values in one statement, which renewals have to wait for. */
+enum { IRX_PG_VALUES_BYTES_MAX = 256 << 10 };
 /* Elections whose rows come in one answer: with the largest value (64 KiB, as hexadecimal digits)
  * of each it is still one that is taken. */
 enum { IRX_PG_READINGS_MAX = 100 };
@@ -40,6 +45,7 @@ enum { IRX_PG_READINGS_MAX = 100 };
 /* Takes the task, whatever happens to it. */
 void irx__pg_append_task(irx_medium *medium, irx__pg_task *task);
 void irx__pg_put_back(irx_medium *medium, irx__pg_task *task);
+irx__pg_task *irx__pg_take_out(irx_medium *medium, irx__pg_task *task);
 /* Moves what the next statement is about into medium->asked: a message or an operation, or as many
  * of a kind that takes many as may go first; false where nothing waits, or (after the connection
  * was failed) memory is out. */
@@ -48,6 +54,11 @@ bool irx__pg_gather(irx_medium *medium);
 bool irx__pg_takes_many(irx_op_kind kind);
 /* Frees the task at this place of medium->asked, which is told. */
 void irx__pg_settle_asked(irx_medium *medium, size_t index);
+
+/* hurry.c. True if the line is to wait a moment for further tasks; the pump is then called again. */
+bool irx__pg_hurry_pauses(irx_medium *medium);
+/* As irx__pg_gather, for tasks of any kinds. False if the line is in no hurry. */
+bool irx__pg_hurry_gather(irx_medium *medium);
 
 /* result.c: tells what became of a task that has a seat. */
 void irx__pg_tell_failure(irx_medium *medium, const irx__pg_task *task, irx_outcome status,

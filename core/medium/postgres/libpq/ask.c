@@ -140,7 +140,8 @@ void irx__pg_ask(irx__pg_connection *connection, const irx__pg_statement *statem
         return;
     }
     /* Before the greeting has ended nobody knows whether a pooler answers. */
-    if (connection->pooled || connection->state == IRX_PG_GREETING) {
+    if (connection->pooled || connection->state == IRX_PG_GREETING ||
+        (connection->hurries && !irx__pg_is_prepared(connection, statement->number))) {
         sent(connection, connection->pq->sendQueryParams(connection->pg, statement->text, count,
                                                          NULL, values, NULL, NULL, 0));
     } else if (irx__pg_is_prepared(connection, statement->number)) {

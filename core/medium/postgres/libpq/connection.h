@@ -63,8 +63,9 @@ struct irx__pg_connection {
     irx__pg_state state;
     /* Of the present attempt: callbacks compare it to see whether they closed it. */
     uint64_t serial;
-    bool busy;   /* a statement is under way */
-    bool pooled; /* a pooler answers: the server behind it changes from statement to statement */
+    bool busy;    /* a statement is under way */
+    bool hurries; /* it spends no round trip on preparing a statement */
+    bool pooled;  /* a pooler answers: the server behind it changes from statement to statement */
     int server_version; /* as PQserverVersion: 150004 */
     int backend;        /* as PQbackendPID: the process that let us in, or a pooler's invention */
     /* ---- the connection's own */

@@ -3,7 +3,7 @@
 -- record. It alone isn't on disk before it is told: the claim that follows puts both there. What takes it back, a
 -- server that goes down in between, also has the others wait for a hold, as after any death.
 -- $1 epoch, $2 name, $3 channel of the election, $4 incarnation, $5 term, $6 session, $7 successor or empty,
--- $8 1 to remove the member row too.
+-- $8 1 to remove the member row too, $9 1 if other operations share the commit, which must then be on disk.
 --#include store.sql
 --#include locked.sql
 decided AS MATERIALIZED (
@@ -34,7 +34,7 @@ written AS (
 hinted AS MATERIALIZED (
     SELECT
         pg_notify($3::text, ''),
-        set_config('synchronous_commit', 'off', true),
+        CASE WHEN $9::integer = 0 THEN set_config('synchronous_commit', 'off', true) END,
 --#include commit.sql
     FROM written
 )

@@ -7,7 +7,7 @@ const { configError, tell } = require('./common/error.js');
 const { failure, isInterruption } = require('./supervision/interruption.js');
 const { Tasks } = require('./jobs/node-cron-tasks.js');
 const { checkNodeCron } = require('./jobs/node-cron-checks.js');
-const { SCHEDULER, failedAt } = require('./jobs/once.js');
+const { JOBS, SCHEDULER, failedAt } = require('./jobs/once.js');
 const { shown } = require('./common/values.js');
 const { WORK } = require('./supervision/work.js');
 
@@ -72,6 +72,7 @@ function runCoordinator(election, options) {
     throw configError(
       `runCoordinator() takes no options, but got ${names}: to give a job options, use every() or runOnce()`,
     );
+  election[JOBS].checkLedger();
   attend(election);
   const runs = new Set(); // {key, end}
   // node-cron drops such a tick without asking. The ledger skips it too, since the job is running here.
@@ -113,7 +114,6 @@ function runCoordinator(election, options) {
       await election.runOnce(slot.job, slot.tick, start, options);
     } catch (error) {
       if (hasStarted) return reportFailure(election, slot, error);
-      if (error.code === 'UNSUPPORTED') return election.tryLead(work);
       // After stop() the others run the tick. Without any start(), nobody may.
       if (error.code !== 'STOPPED' || election.id === null) throw error;
     }

@@ -16,6 +16,7 @@ typedef struct irx_url {
     /* A credential may be where a host, a path or a parameter is expected: errors quote none of them. */
     bool doubtful;
     bool has_key_prefix; /* another client's, which does not keep elections apart */
+    bool needs_saving;   /* its state lasts only if the application saves it */
     bool is_unsaved;     /* it names a voter that keeps its state only in memory */
     /* What the medium of this scheme has read of the rest, in a form of its own; zero behind it.
      * It may hold credentials and must never be shown. */

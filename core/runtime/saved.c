@@ -97,6 +97,7 @@ int irx__saved_restore(irx_election *e, const void *state, size_t length, irx_er
         free_saved(saved);
         return code;
     }
+    atomic_store(&e->is_restored, true);
     irx__saved_free(e);
     e->saved = saved;
     return 0;

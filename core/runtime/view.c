@@ -77,6 +77,19 @@ void irx__election_ping(irx_election *e)
     irx__loop_call(e->loop, nothing, NULL);
 }
 
+bool irx__election_has_checkpoint(const irx_election *group)
+{
+    const size_t length = strlen(group->settings.name);
+    for (const irx_election *e = group->hub->elections; e; e = e->next_in_hub) {
+        if (e->value && e->value->length > 0 && !e->owner &&
+            strncmp(e->settings.name, group->settings.name, length) == 0 &&
+            e->settings.name[length] == '/') {
+            return true;
+        }
+    }
+    return false;
+}
+
 void irx__election_add_work(irx_election *e, int pieces)
 {
     atomic_fetch_add(&e->work, (uint32_t)pieces);

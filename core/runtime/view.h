@@ -75,7 +75,8 @@ typedef struct irx__last_op {
     /* any thread, without a lock */                                                               \
     irx__snapshot snapshot;                                                                        \
     _Atomic int64_t pulse_ns;                                                                      \
-    _Atomic uint32_t work; /* pieces of leader work that run */                                    \
+    atomic_bool is_restored; /* from a state that the application saves */                         \
+    _Atomic uint32_t work;   /* pieces of leader work that run */                                  \
     _Atomic bool forked;                                                                           \
     _Atomic bool connected;                                                                        \
     _Atomic bool sees_life; /* a holder other than this member has renewed, released or claimed */ \
@@ -154,6 +155,8 @@ typedef struct irx__rows {
 irx__rows irx__election_rows(const irx_election *election);
 /* On the loop thread: has the backend brought a value that `value` does not have yet? */
 bool irx__election_has_newer_value(const irx_election *election);
+/* On the loop thread: does this process know a published value of one of this group's partitions? */
+bool irx__election_has_checkpoint(const irx_election *group);
 /* From any thread: how many events of this kind wait for the application. */
 size_t irx__election_events_waiting(irx_election *election, irx_event_kind kind);
 

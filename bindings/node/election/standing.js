@@ -38,7 +38,8 @@ class Standing {
   #requests;
   #leaderships;
   #isWanted = true;
-  #isBarred = false;
+  /** @type {Set<string>} */
+  #bars = new Set();
 
   /** @param {Handle} handle @param {Requests} requests @param {Leaderships} leaderships */
   constructor(handle, requests, leaderships) {
@@ -58,7 +59,7 @@ class Standing {
   /** @param {unknown} given @param {boolean} isRunning @returns {Promise<void>} */
   setEligible(given, isRunning) {
     const ask = (/** @type {boolean} */ isEligible) => {
-      const ticket = this.#handle.setEligible(isEligible && !this.#isBarred, isRunning);
+      const ticket = this.#handle.setEligible(isEligible && this.#bars.size === 0, isRunning);
       this.#isWanted = isEligible;
       if (!isEligible) this.#leaderships.givenUp('resigned');
       return ticket;
@@ -70,11 +71,15 @@ class Standing {
     );
   }
 
-  /** For a compat module: a barred member is not eligible, whatever the application has set. @param {boolean} isBarred */
-  setBarred(isBarred) {
-    this.#isBarred = isBarred;
-    this.#handle.setEligible(this.#isWanted && !isBarred, false);
-    if (isBarred) this.#leaderships.givenUp('resigned');
+  /**
+   * A barred member is not eligible, whatever the application has set.
+   *
+   * @param {boolean} isBarred @param {'resigned' | 'stopped'} reason - of a compat module, or of a retirement
+   */
+  setBarred(isBarred, reason = 'resigned') {
+    this.#bars[isBarred ? 'add' : 'delete'](reason);
+    this.#handle.setEligible(this.#isWanted && this.#bars.size === 0, false);
+    if (isBarred) this.#leaderships.givenUp(reason);
   }
 
   async #drained() {

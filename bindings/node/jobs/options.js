@@ -158,18 +158,6 @@ function retries({ retry, attempts }) {
   return Boolean(retry || attempts);
 }
 
-/** Whether the job must not run on a backend without a job ledger. @param {JobPolicy} policy */
-function needsLedger(policy) {
-  const { catchUp, timeLimit, overlap } = policy;
-  return (
-    Boolean(catchUp) ||
-    Number(timeLimit) < Number.MAX_SAFE_INTEGER ||
-    retries(policy) ||
-    overlap === 'skip' ||
-    overlap === 'wait'
-  );
-}
-
 /** A job with `retry` never overlaps, whatever its `overlap` is. @param {JobPolicy} policy @returns {Overlap} */
 function effectiveOverlap(policy) {
   const { overlap = 'prefer-wait' } = policy;
@@ -185,7 +173,6 @@ module.exports = {
   jobOptionNames,
   manualOptionsOf,
   manualOverlap,
-  needsLedger,
   readJobOptions,
   retries,
   runOptionsOf,

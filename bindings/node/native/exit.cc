@@ -28,6 +28,11 @@ Realm::~Realm()
     CloseElections(draining);
 }
 
+Napi::Value Handle::WorkCount(const Napi::CallbackInfo &info)
+{
+    return Napi::Number::New(info.Env(), irx__election_work_count(election_));
+}
+
 void Handle::Exit(Realm &realm, bool is_main_thread)
 {
     // process.exit() destroys no realm on the main thread.

@@ -2,6 +2,10 @@
 // the share; JavaScript runs the partitions' elections. The core ignores notes for a null election.
 #include "handle.h"
 
+extern "C" {
+#include "features/groups/key_map.h"
+}
+
 #include <array>
 #include <string>
 #include <vector>
@@ -109,6 +113,11 @@ void Handle::NoteKeys(const Napi::CallbackInfo &info)
 {
     irx_election_note_keys(election_, info[0].As<Napi::Number>().Uint32Value(),
                            info[1].As<Napi::Number>().Uint32Value());
+}
+
+void Handle::NoteKeyUse(const Napi::CallbackInfo &)
+{
+    irx__key_map_note_use(election_);
 }
 
 // owner(keyBytes): { id, label } or null.

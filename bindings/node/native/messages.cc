@@ -3,6 +3,10 @@
 // a message may go, is not decided here.
 #include "handle.h"
 
+extern "C" {
+#include "features/jobs/job_backend.h"
+}
+
 #include <string>
 
 namespace interrex
@@ -157,7 +161,16 @@ Napi::Value Handle::Send(const Napi::CallbackInfo &info)
     return Ticket(info.Env(), code, ticket);
 }
 
-// checkSaving(): throws if this member refuses jobs and publishes.
+// checkLedger(willRestore): throws if this member refuses jobs.
+Napi::Value Handle::CheckLedger(const Napi::CallbackInfo &info)
+{
+    irx_error error{};
+    return !election_ || irx__jobs_check_backend(election_, info[0].ToBoolean(), &error) == IRX_OK
+               ? info.Env().Undefined()
+               : Throw(info.Env(), make_error_, error);
+}
+
+// checkSaving(): throws if this member refuses publishes.
 Napi::Value Handle::CheckSaving(const Napi::CallbackInfo &info)
 {
     irx_error error{};

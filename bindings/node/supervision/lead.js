@@ -5,7 +5,7 @@
 
 const { types } = require('node:util');
 const { argumentError, checkWaiting } = require('../common/arguments.js');
-const { frameOf, mayHaveQuit, noteAwareness, runIn, supervisedFrame } = require('./current.js');
+const { frameOf, mayHaveQuit, noteWatchingDrain, runIn, supervisedFrame } = require('./current.js');
 const { InterrexError, tell } = require('../common/error.js');
 const { halting, mustHalt } = require('./halting.js');
 const { failure, isInterruption, lateFailure } = require('./interruption.js');
@@ -180,7 +180,7 @@ function tryLead(work, fn) {
 async function attempt(work, fn) {
   const leadership = work.begin();
   if (leadership === null) {
-    noteAwareness();
+    noteWatchingDrain();
     return null;
   }
   try {

@@ -137,7 +137,7 @@ def gate(
             known.name,
         )
     check_scheduler(made)
-    election._life.handle.check_saving()
+    election._life.check_ledger()
     election._handle.note_use()
     _Gate(made, election, Policy(options))
     made._interrex_election, made._interrex_options = election, options

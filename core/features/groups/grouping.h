@@ -23,6 +23,8 @@ typedef struct irx__grouping {
     void (*follow)(void *runner, const irx__set *share);
     void *runner;
 
+    atomic_bool maps_keys;
+
     /* under the election's lock */
     irx__following following;
     irx__set leads;
@@ -45,6 +47,7 @@ typedef struct irx__grouping {
     size_t most_led;      /* since memory was last returned */
     int64_t high_ns;      /* when it last led nearly as many */
     int64_t trim_at_ns;   /* 0: none is planned */
+    int64_t key_map_at_ns;
     int64_t step_at_ns;
 } irx__grouping;
 
@@ -57,5 +60,10 @@ static inline irx__grouping *irx__grouping_of(const irx_election *e)
 
 /* owners.c, on the loop thread and under the lock: true if the suspects have changed. */
 bool irx__owners_note_suspects(irx__grouping *grouping);
+
+/* key_map.c, on the loop thread. The first refuses a list that the stored checkpoints are not for. The second stores the
+ * list when that is due, and returns what this member's card is to say. */
+int irx__key_map_check(const irx__grouping *grouping, irx_error *error);
+irx__key_use irx__key_map_advance(irx__grouping *grouping, int64_t now_ns);
 
 #endif

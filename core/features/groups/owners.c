@@ -4,6 +4,7 @@
 
 #include "features/features.h"
 #include "features/groups/grouping.h"
+#include "features/groups/key_map.h"
 #include "medium/seat.h"
 #include "partitions/routes.h"
 
@@ -119,6 +120,7 @@ static bool leads(const irx_election *e, const irx__grouping *g, size_t partitio
 static bool leads_key(irx_election *e, const void *key, size_t length, bool even_draining)
 {
     const irx__grouping *g = current_grouping(e);
+    irx__key_map_note_use(e);
     return g && leads(e, g, irx_partition_of(key, length, g->list.count), even_draining);
 }
 

@@ -306,6 +306,12 @@ static int check(irx_election *e, const char *key, const void *output, irx_error
     return failed ? failed : irx__locks_check_backend(irx__view_of(e)->class, error);
 }
 
+bool irx__locks_serve_drain(irx_election *e)
+{
+    return irx__holds(e, nullptr) &&
+           (atomic_load(&irx__view_of(e)->work) > 0 || irx_election_has_running_jobs(e));
+}
+
 static int request(irx_election *e, const irx_lock_request *asked, bool is_query, irx_lock *tickets,
                    irx_error *error)
 {
@@ -316,7 +322,7 @@ static int request(irx_election *e, const irx_lock_request *asked, bool is_query
     const uint64_t first = irx__election_take_tickets(e, 2);
     *tickets = (irx_lock){first, first + 1};
     irx__election_unlock(e);
-    if (!is_wanted) {
+    if (!is_wanted && !irx__locks_serve_drain(e)) {
         return irx__error_set(error, IRX_ESTOPPED, "the election is stopped: start it first");
     }
     irx__event_slot *taken = irx__event_new(IRX_SETTLED, NULL, 0);
@@ -335,6 +341,7 @@ static int request(irx_election *e, const irx_lock_request *asked, bool is_query
             lock->taken = taken;
             lock->ended = ended;
             lock->is_job = asked->is_job != 0;
+            lock->is_of_drain = !is_wanted;
             lock->lease = irx__lock_lease(e, options);
         }
         if (lock && options.wait_ms >= 0 && options.wait_ms < INT64_MAX / 4000000) {

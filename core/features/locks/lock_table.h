@@ -29,10 +29,12 @@ struct irx__lock {
     int64_t revoked_until_ns; /* when it is released without the application; 0: not revoked */
     bool is_lost;
     bool is_unlocked;
-    bool is_job;     /* a job's, or for a run that the ledger does not record */
-    bool is_guest;   /* granted under the job's request before it */
-    bool is_counted; /* toward IRX_LOCKS_MAX */
-    uint64_t run;    /* see irx_lock_request */
+    bool is_of_drain; /* it was asked for after a stop */
+    bool is_cut;      /* a stop has ended its wait */
+    bool is_job;      /* a job's, or for a run that the ledger does not record */
+    bool is_guest;    /* granted under the job's request before it */
+    bool is_counted;  /* toward IRX_LOCKS_MAX */
+    uint64_t run;     /* see irx_lock_request */
     void *cookie;
     irx__lock_state state; /* a job's, as last noted */
     bool is_changed;
@@ -86,6 +88,7 @@ struct irx__locks {
     /* the loop thread's own */
     irx__lock_route *routes;
     char prefix[IRX_NAME_MAX + sizeof ".lock."]; /* of the keys' names */
+    bool was_stopped;                            /* its leader work may still be draining */
     bool was_stopping;
     bool has_warned; /* that released locks cannot be deleted */
     bool has_warned_of_job;
@@ -171,5 +174,8 @@ void irx__lock_apply_lease(const irx__lock_key *key, irx__lease lease, size_t op
 irx_leader irx__lock_holder(const irx__lock_key *key);
 /* As irx__lock_key_advance, for a query. */
 void irx__lock_query_advance(irx__lock_key *key, bool is_closing);
+
+/* Whether a member that has stopped still has leader work, which gets its locks. Hold no mutex. */
+bool irx__locks_serve_drain(irx_election *election);
 
 #endif

@@ -14,6 +14,21 @@ static void mark_all(irx__locks *locks)
     }
 }
 
+/* A request that finds its key free is still granted, because it may be a step of the draining work. */
+static void cut_waits(irx__locks *locks)
+{
+    const int64_t now_ns = irx__clock_boot_ns();
+    for (irx__lock_key *key = locks->keys.first; key; key = key->next) {
+        for (irx__lock *lock = key->requests.first; lock && !key->is_query; lock = lock->next) {
+            if (lock->ticket > 0 && !lock->is_of_drain && lock->deadline_ns > now_ns) {
+                lock->deadline_ns = now_ns;
+                lock->is_cut = true;
+                irx__lock_key_mark(key);
+            }
+        }
+    }
+}
+
 static bool init(void *state, irx_election *e)
 {
     irx__locks *locks = state;
@@ -29,11 +44,15 @@ static void advance(void *state)
     irx_election *e = locks->owner;
     irx__election_lock(e);
     const bool is_closing = irx__view_of(e)->close_asked;
-    const bool is_stopping =
-        is_closing || !(irx__view_of(e)->wanted || atomic_load(&locks->outlasts_stop));
+    const bool is_stopped = !(irx__view_of(e)->wanted || atomic_load(&locks->outlasts_stop));
     irx__election_unlock(e);
+    const bool is_stopping = is_closing || (is_stopped && !irx__locks_serve_drain(e));
     pthread_mutex_lock(&locks->mutex);
     locks->is_gathering = false;
+    if (is_stopped && !is_stopping && !locks->was_stopped) {
+        cut_waits(locks);
+    }
+    locks->was_stopped = is_stopped;
     if (is_stopping != locks->was_stopping || is_closing ||
         irx__clock_boot_ns() >= locks->wake_ns) {
         locks->wake_ns = IRX_NEVER;
@@ -120,7 +139,7 @@ static void destroy(void *state)
 
 const irx__feature irx__locks_feature = {
     .size = sizeof(irx__locks),
-    .wakes_on = IRX__ON_CONNECTION,
+    .wakes_on = IRX__ON_CONNECTION | IRX__ON_EVENT,
     .init = init,
     .advance = advance,
     .is_busy = is_busy,

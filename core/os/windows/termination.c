@@ -13,12 +13,24 @@ int irx__termination_watch(int64_t drain_limit_ms, void (*drain)(void))
 
 void irx__termination_unwatch(void) {}
 
-void irx__termination_catch(bool replaces_handler)
+void irx__termination_catch(irx__signal signal, bool replaces_handler)
 {
+    (void)signal;
     (void)replaces_handler;
 }
 
-void irx__termination_delegate(void) {}
+void irx__termination_delegate(irx__signal signal, bool holds)
+{
+    (void)signal;
+    (void)holds;
+}
+
+void irx__termination_pass(void) {}
+
+unsigned irx__termination_delegated(void)
+{
+    return 0;
+}
 
 bool irx__termination_has_begun(void)
 {

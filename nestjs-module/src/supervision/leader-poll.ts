@@ -13,7 +13,7 @@ import { addInstanceState, type Method, stateOf } from '../common/instance-state
 import { type DecoratedMethod, methodsOf, setMethodMetadata } from '../common/metadata.js';
 import { asName, asNumber, booleanOf, configError, shown } from '../common/settings.js';
 import type { JobName } from '../jobs/job-name.js';
-import { refuseSecondTimer } from '../jobs/timer-warnings.js';
+import { refuseSecondTimer } from '../jobs/timer-refusals.js';
 import { electionOf } from './leader-only.js';
 import { refusalAt, supervisionOf, type WhileLeaderOptions } from './supervision.js';
 

@@ -13,7 +13,7 @@ from interrex._interrex import now
 from interrex._jobs.once import Call, Once
 from interrex._member.requests import Pending
 
-_WITHOUT_LEDGER = ("UNSUPPORTED", "FULL", "FOREIGN")  # the leader runs the job all the same
+_WITHOUT_LEDGER = ("FULL", "FOREIGN")  # the leader runs the job all the same
 _DEFAULT_GRACE_S = 1  # APScheduler's, which is shorter than a failover or a deploy
 GRACE_S = 60.0
 

@@ -10,6 +10,7 @@ from interrex._calls.answering import BaseAborted, BaseCall, answering_failure, 
 from interrex._common import db_connections
 from interrex._common.background import log_failure_of
 from interrex._common.call_data import decode_value
+from interrex._common.signals import failing_on_exit
 from interrex._common.wrappers import awaited
 from interrex._member.handlers import Incoming
 from interrex._member.lead_aio import Leadership
@@ -64,8 +65,9 @@ async def _run(wait: Tasks, call: Incoming) -> None:
             with answering_failure(life, call), db_connections.checked_async():
                 payload = decode_value("the payload", call.data)
                 try:
-                    answer = handler.fn(payload, Call(wait, call, work.leadership))
-                    value = await awaited(answer)
+                    with failing_on_exit("the handler"):
+                        answer = handler.fn(payload, Call(wait, call, work.leadership))
+                        value = await awaited(answer)
                 except asyncio.CancelledError:
                     if task.cancelling():  # else the handler awaited something that was cancelled
                         call.release()

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 from typing import TypeAlias
 
 from interrex._common.background import LOGGER, spawn
-from interrex._common.signals import is_from_signal
+from interrex._common.signals import failing_on_exit, is_from_signal
 from interrex._types import FailedWork
 
 OnError: TypeAlias = Callable[[BaseException, FailedWork], object]
@@ -47,7 +47,8 @@ def _await_in_background(election: str, result: Awaitable[object]) -> None:
 
     async def finish() -> None:
         try:
-            await result
+            with failing_on_exit("on_error"):
+                await result
         except Exception, asyncio.CancelledError:
             if (task := asyncio.current_task()) and task.cancelling():
                 raise

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import signal
 import traceback
+from collections.abc import Iterator
 from types import FrameType
 
 
@@ -15,6 +17,17 @@ def is_from_signal(error: BaseException) -> bool:
         _has_argument(handler, interrupted) or _is_installed(handler)
         for interrupted, handler in itertools.pairwise(frames)
     )
+
+
+@contextlib.contextmanager
+def failing_on_exit(what: str) -> Iterator[None]:
+    """Turn ``sys.exit`` into an error. It would end a thread in silence, or an event loop."""
+    try:
+        yield
+    except SystemExit as error:
+        if is_from_signal(error):  # the work is interrupted, as by a deploy
+            raise
+        raise RuntimeError(f"{what} called sys.exit({error.code!r})") from error
 
 
 def _has_argument(frame: FrameType, wanted: object) -> bool:

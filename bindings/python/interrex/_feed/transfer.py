@@ -15,6 +15,7 @@ from collections.abc import AsyncIterable, Callable, Coroutine, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple, TypeVar
 
+from interrex._common.signals import failing_on_exit
 from interrex._errors import InterrexError
 from interrex._feed.activity import Activity
 from interrex._feed.checkpoints import CHECKPOINTS, Checkpoints, Derived
@@ -130,6 +131,10 @@ class Transfer:
                 self.is_abandoned = not reader.done()
 
     async def _read(self, source: Source) -> None:
+        with failing_on_exit("the source"):
+            await self._read_items(source)
+
+    async def _read_items(self, source: Source) -> None:
         # After a seek to "now", the source must be asked at once, even if the queue is full.
         is_early = self._stored.seeks > 0 and self._stored.digest == ANY
         if not is_early:

@@ -12,7 +12,7 @@ from datetime import timedelta, tzinfo
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, Unpack, overload
 
 from interrex._common.background import LOGGER, Guard, spawn
-from interrex._common.signals import is_from_signal
+from interrex._common.signals import failing_on_exit
 from interrex._common.wrappers import awaited, report_blocking
 from interrex._errors import InterrexError, error_for
 from interrex._interrex import now
@@ -71,16 +71,10 @@ def check_unary(fn: Callable[..., object], method: str, argument: str) -> None:
 
 
 def _failing_on_exit(fn: Callable[[Any], object]) -> Callable[[Any], object]:
-    """Turn SystemExit into an error, because it would end only the run's thread, silently."""
-
     @functools.wraps(fn, updated=())
     def call(run: object) -> object:
-        try:
+        with failing_on_exit("the job"):
             return fn(run)
-        except SystemExit as error:
-            if is_from_signal(error):  # under gevent; the run is interrupted, as by a deploy
-                raise
-            raise RuntimeError(f"the job called sys.exit({error.code!r})") from error
 
     return call
 
@@ -115,7 +109,7 @@ class Periods:
         life.handle.note_use()
         if life.partition is not None:
             raise error_for("CONFIG", "a partition's election has no every(): use run_once()")
-        life.handle.check_saving()
+        life.check_ledger()
         with self._lock:
             # After a stop, an application's next startup adds its jobs again.
             if self._added_at_stop.get(job) == life.stops:
@@ -355,16 +349,17 @@ class TaskPeriods(TaskJobs):
         fn = functools.partial(self._call_job, turn.plan, turn.call)
         await self._run_once(turn.call.once, fn, agenda.unattended(turn))
 
-    def _call_job(self, plan: Plan, call: Call, run: object) -> Awaitable[object]:
+    async def _call_job(self, plan: Plan, call: Call, run: object) -> object:
         """Only a call tells a function that blocks from one that returns a coroutine."""
-        began = now()
-        result = plan.fn(run)
-        if not plan.has_blocked:
-            what = f'{self._life.name}: job "{plan.once.job}"'
-            plan.has_blocked = report_blocking(what, result, now() - began)
-        return outlasting_its_thread(
-            awaited(result), lambda wait: self._is_cancelled(call) and call.end_after(wait)
-        )
+        with failing_on_exit("the job"):
+            began = now()
+            result = plan.fn(run)
+            if not plan.has_blocked:
+                what = f'{self._life.name}: job "{plan.once.job}"'
+                plan.has_blocked = report_blocking(what, result, now() - began)
+            return await outlasting_its_thread(
+                awaited(result), lambda wait: self._is_cancelled(call) and call.end_after(wait)
+            )
 
     def _is_cancelled(self, call: Call) -> bool:
         return any(body.is_cancelled_by_others(call) for body in self._wait.bodies)

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from interrex._common import db_connections
 from interrex._common.background import spawn
+from interrex._common.signals import failing_on_exit
 from interrex._common.wrappers import finished, report_unstarted
 from interrex._errors import InterrexError
 from interrex._jobs.attempts import Attempts, Unattended
@@ -28,7 +29,7 @@ from interrex._member.lead import Leadership
 from interrex._member.life import Life
 from interrex._member.requests import Pending
 from interrex._member.threads import Threads
-from interrex._member.work import Work, running_here
+from interrex._member.work import Work, note_watching_drain
 from interrex._once import JobRecord, Mode
 from interrex._once_calls import JobRun, Ran
 from interrex._problems import Problem, hides_problems, is_cut_off, known_problems
@@ -72,8 +73,7 @@ class _Jobs:
 
     def _on_not_leader(self) -> None:
         """Note that a run may now quit early; the C module calls this from `is_leader`."""
-        for work in running_here():
-            work.note_end_seen()
+        note_watching_drain()
 
     def _edit(self, job: str, mode: Mode, until: object = None) -> Call:
         return Call(self._life, Once(job, end_of_pause(until), grace=_LEDGER_GRACE_S, mode=mode))
@@ -366,8 +366,12 @@ class TaskJobs(_Jobs):
     def _run_kept(self, asked: Kept) -> None:
         """Run a kept call that the ledger has answered, in a task."""
 
+        async def call(run: object) -> object:
+            with failing_on_exit("the job"):
+                return await asked.fn(run)
+
         async def run() -> None:
-            await self._run_once(asked.once, asked.fn, self._unattended(asked))
+            await self._run_once(asked.once, call, self._unattended(asked))
 
         self._wait.spawn(run(), f"interrex-job-{self._life.name}")
 

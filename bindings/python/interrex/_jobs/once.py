@@ -20,6 +20,7 @@ from typing import Any, TypeVar
 from interrex._common.background import LOGGER, until_closed
 from interrex._common.option_values import check_text, checked_number, with_value_errors
 from interrex._errors import InterrexError
+from interrex._interrex import count_sigterms
 from interrex._jobs.ending import Ending, ending_of, watch_cancellation
 from interrex._jobs.options import JobOptions
 from interrex._member.job_abort import JobAbort, RunToken
@@ -33,6 +34,7 @@ R = TypeVar("R")
 
 _TICK_MAX = 2**53 - 1
 _NAME_MAX = 1024  # bytes
+_SIGNAL_GRACE_S = 0.1
 _BEFORE_START = Ending(Outcome.INTERRUPTED)
 
 
@@ -122,7 +124,7 @@ class Once(JobOptions):
     def send(self, life: Life, tickets: list[int] | None = None) -> None:
         """Hand it to the core. Whoever waits for the answer gives a list for its ticket."""
         if self.mode == Mode.RUN:
-            life.handle.check_saving()  # that is no fault of an argument
+            life.check_ledger()  # that is no fault of an argument
         with_value_errors(life.handle.once_begin, self, tickets)
 
 
@@ -141,6 +143,8 @@ class Call(Work):
         self.was_interrupted = False  # or it has failed with attempts left
         self.is_left_to_scheduler = False  # abandoned, so its runner asks for no further attempt
         self._ends_later = False
+        self._is_cut_short = False  # by a drain or a signal, however its function has ended
+        self._sigterms: int | None = None  # at its start, if they matter
         self._wake = wake
         self._stops = life.stops
         self.note_job()
@@ -213,6 +217,8 @@ class Call(Work):
         if self.leadership is not None:
             token = self.leadership._token = RunToken(*self.leadership._token)
             self.leadership._job = token.abort = self.abort
+        if self.once.retry and self._life.handles_signals:
+            self._sigterms = count_sigterms()
         self.check_abort()  # it may have waited for a thread
 
     def run(self, fn: Callable[[], R]) -> R:
@@ -222,27 +228,52 @@ class Call(Work):
         try:
             value = fn()
         except BaseException as error:
-            self._finish(error)
+            try:
+                if self._may_precede_drain(error):
+                    threading.Event().wait(_SIGNAL_GRACE_S)
+            finally:
+                self._finish(error)
             raise
         self._finish(None)
         return value
 
     async def await_run(self, fn: Callable[[], Awaitable[R]]) -> R:
         """The same for a coroutine function."""
+        import asyncio  # the blocking API does not load it
+
         is_cancelled = watch_cancellation()
         self._start()
         try:
             value = await fn()
         except BaseException as error:
-            self._finish(error, is_cancelled=is_cancelled())
+            try:
+                if self._may_precede_drain(error):
+                    await asyncio.sleep(_SIGNAL_GRACE_S)
+            finally:
+                self._finish(error, is_cancelled=is_cancelled())
             raise
         self._finish(None)
         return value
+
+    def _is_deposed(self) -> bool:
+        with contextlib.suppress(InterrexError):  # closed
+            return self.leadership is None or self._life.handle.leads() != self.leadership._token
+        return True
+
+    def _may_precede_drain(self, error: BaseException) -> bool:
+        """Whether to wait: systemd signals a job's child too, which can fail the run first."""
+        is_last = self.once.retry and self.attempt >= (self.once.attempts or 0)
+        is_aborted = self.leadership is not None and self.leadership._is_aborted()
+        return is_last and isinstance(error, Exception) and not (is_aborted or self._is_deposed())
 
     def _finish(self, error: BaseException | None, *, is_cancelled: bool = False) -> None:
         """Note how the function has ended. An abort replaces its result or its ordinary error."""
         if error is None:
             self.check_abort()
+            watches_drain = self.leadership is not None and self.leadership._watches_drain
+            self._is_cut_short = watches_drain and self._is_deposed()
+        else:  # a server such as uvicorn begins the drain some time after its signal
+            self._is_cut_short = self._sigterms is not None and self._sigterms != count_sigterms()
         self.note_end(error, is_cancelled=is_cancelled)
         if isinstance(error, Exception):
             self.check_abort(error)
@@ -262,7 +293,7 @@ class Call(Work):
         if error is not None and self.leadership is not None:
             with contextlib.suppress(InterrexError):  # closed
                 is_aborted = self.abort is not None and bool(self.abort.reason())
-                is_deposed = self._life.handle.leads() != self.leadership._token
+            is_deposed = self._is_deposed()
         return ending_of(
             error, is_aborted=is_aborted, is_deposed=is_deposed, is_cancelled=is_cancelled
         )
@@ -333,7 +364,8 @@ class Call(Work):
             if self.abort is not None:
                 self.abort.end()
             may_have_quit = self.leadership is None or self.leadership._was_consulted
-            outcome, handle = self.ending.outcome, self._life.handle
+            outcome = Outcome.INTERRUPTED if self._is_cut_short else self.ending.outcome
+            handle = self._life.handle
             is_complete = outcome == Outcome.DONE and not (may_have_quit or self._is_shut_down())
             if outcome == Outcome.FAILED:
                 self.was_interrupted = handle.once_fail(ticket, *self.ending.failure)

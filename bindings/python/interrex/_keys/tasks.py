@@ -11,6 +11,7 @@ from typing import Any
 from interrex._common import db_connections
 from interrex._common.background import Guard
 from interrex._common.option_values import check_timeout
+from interrex._common.signals import failing_on_exit
 from interrex._common.wrappers import awaited
 from interrex._keys.calls import OwnerWork
 from interrex._keys.listing import Done, iterate
@@ -133,7 +134,7 @@ class TaskRunner(Runner):
 
     async def _fetch(self, done: Done) -> None:
         try:
-            with db_connections.checked_async():
+            with db_connections.checked_async(), failing_on_exit("the listing of keys"):
                 done(await self._collect(await awaited(self.keys())))
         except (Exception, asyncio.CancelledError) as error:  # ignored if it was abandoned
             done(error)

@@ -17,7 +17,7 @@ from interrex._interrex import now
 from interrex._locks.options import Arguments
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
-from interrex._member.work import Work
+from interrex._member.work import Work, note_watching_drain
 from interrex._types import LockHolder, Token
 
 _T = TypeVar("_T")
@@ -116,6 +116,8 @@ class Hold(Work):
 
     def granted(self, pending: Pending) -> Token:
         """Return the lock's token, or raise why the block must not run."""
+        if pending.settled and pending.settled.error and pending.settled.error.code == "STOPPED":
+            note_watching_drain()
         settled = pending.answer(None)
         token = settled.token
         if token is None:

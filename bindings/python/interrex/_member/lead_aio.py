@@ -35,7 +35,7 @@ class Leadership(BaseLeadership[Tasks]):
     @property
     def draining(self) -> Draining:
         """True once the leadership is being given up, or over: begin nothing new."""
-        return Draining(self._wait, self.token, self._lock, self)
+        return Draining(self._wait, self._watched_token(), self._lock, self)
 
     async def publish(self, value: Json, timeout: float | None = None) -> Version:
         """Publish ``value`` for this leadership; ``timeout`` is as in `Election.publish`.

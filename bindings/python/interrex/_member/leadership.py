@@ -12,7 +12,7 @@ from interrex._member.author import Author
 from interrex._member.job_abort import JobAbort
 from interrex._member.process import Waiting
 from interrex._member.scopes import HeldLock, OwnedKey, SupervisedCall
-from interrex._member.work import running_here
+from interrex._member.work import note_watching_drain, running_here
 from interrex._types import Token
 
 W = TypeVar("W", bound=Waiting)
@@ -58,6 +58,7 @@ class BaseLeadership(Generic[W]):
     """One leadership of one member, from `elected` to `defeated`; or of the key of a lock."""
 
     _was_consulted = False  # so work that returns may have done so because it saw the end
+    _watches_drain = False  # or because it saw a drain
     _run: SupervisedCall | None = None  # the supervised call that it was given to
     _job: JobAbort | None = None  # of the job's run that it was given to
     _task: OwnedKey | None = None  # the key that this call is for
@@ -123,6 +124,12 @@ class BaseLeadership(Generic[W]):
         for leadership in given:
             if leadership is not None and leadership._run is not None:
                 leadership._run.note_report()
+
+    def _watched_token(self) -> Token:
+        """Return the token for `draining`, which any thread may read."""
+        self._watches_drain = True
+        note_watching_drain()
+        return self.token
 
     def _author(self) -> Author:
         """Return it as the author of a publish."""

@@ -110,6 +110,10 @@ class Life:
             self.phase = "stopping"
         (self.handle.move if is_move else self.handle.stop)()
 
+    def check_ledger(self) -> None:
+        """Refuse jobs on a backend without a lasting ledger."""
+        self.handle.check_ledger(self.unrestored() is not None)
+
     def unrestored(self) -> Persister | None:
         """Return the persister whose state a start has yet to restore."""
         persister = self.transport.persister if self.transport else None

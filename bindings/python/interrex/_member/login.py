@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from interrex._common import db_connections
 from interrex._common.background import Guard, spawn, until_closed
-from interrex._common.signals import is_from_signal
+from interrex._common.signals import failing_on_exit, is_from_signal
 from interrex._credentials import Credentials
 
 if TYPE_CHECKING:
@@ -67,10 +67,11 @@ class Login:
 
         with until_closed("supplying credentials"):
             try:
-                answer = await to_thread(self._ask)
-                if isinstance(answer, Awaitable):
-                    with db_connections.checked_async():
-                        answer = await answer
+                with failing_on_exit("the function for credentials"):
+                    answer = await to_thread(self._ask)
+                    if isinstance(answer, Awaitable):
+                        with db_connections.checked_async():
+                            answer = await answer
             except (Exception, CancelledError) as error:
                 self._fail(error)
                 if (task := current_task()) and task.cancelling():

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from interrex._member.life import Life
 
 _POLL_S = 0.005
-_ABORT_S = 0.4  # for aborted work to end, of the second that remains after the drain limit
+_ABORT_S = 0.4  # for aborted work to end, of the two seconds that remain after the drain limit
 _REPORT_S = 0.05  # the failure of work is logged just after the work has ended
 
 _limits: dict[weakref.ref[Life], float] = {}  # the drain limits of the running elections

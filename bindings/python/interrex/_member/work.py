@@ -78,6 +78,8 @@ class Work:
         token = self._life.handle.work_begin(self._begun, joins_drain)
         if token is not None:
             self.enter()
+        else:
+            note_watching_drain()
         return token
 
     def enter(self) -> None:
@@ -203,6 +205,13 @@ def running_here() -> Iterator[Work]:
         work = known()
         if work is not None and work._begun:
             yield work
+
+
+def note_watching_drain() -> None:
+    """Note that the caller watches for a drain, or has met one, so that it may return early."""
+    for work in running_here():
+        if work.leadership is not None:
+            work.leadership._was_consulted = work.leadership._watches_drain = True
 
 
 def chain(error: BaseException, loss: LeadershipLost) -> None:

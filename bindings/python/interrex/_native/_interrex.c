@@ -222,6 +222,8 @@ static PyMethodDef functions[] = {
     {"unwatch_termination", irx__py_unwatch_termination, METH_NOARGS, "Ends that watch."},
     {"catch_termination", irx__py_catch_termination, METH_NOARGS,
      "Catches SIGTERM if it has its default action."},
+    {"count_sigterms", irx__py_count_sigterms, METH_NOARGS,
+     "How often the application's handler has had SIGTERM, since the first call."},
     {"is_terminating", irx__py_is_terminating, METH_NOARGS, "Whether SIGTERM has been caught."},
     {NULL, NULL, 0, NULL},
 };

@@ -49,6 +49,7 @@ bool irx__py_is_handle(PyObject *object);
 #define IRX_PY_METHODS(_)                                                                          \
     _(set_meta, irx__py_set_meta, METH_O)                                                          \
     _(send, irx__py_send, METH_VARARGS)                                                            \
+    _(check_ledger, irx__py_check_ledger, METH_O)                                                  \
     _(check_saving, irx__py_check_saving, METH_NOARGS)                                             \
     _(publish, irx__py_publish, METH_VARARGS)                                                      \
     _(receive, irx__py_receive, METH_VARARGS)                                                      \
@@ -90,6 +91,7 @@ bool irx__py_is_handle(PyObject *object);
     _(divide, irx__py_divide, METH_VARARGS)                                                        \
     _(share, irx__py_share, METH_NOARGS)                                                           \
     _(note_working, irx__py_note_working, METH_VARARGS)                                            \
+    _(note_key_use, irx__py_note_key_use, METH_NOARGS)                                             \
     _(note_keys, irx__py_note_keys, METH_VARARGS)                                                  \
     _(owner, irx__py_owner, METH_VARARGS)                                                          \
     _(note_owned, irx__py_note_owned, METH_VARARGS)                                                \
@@ -113,6 +115,7 @@ PyObject *irx__py_close_idle(PyObject *module, PyObject *handles);
 PyObject *irx__py_watch_termination(PyObject *module, PyObject *args);
 PyObject *irx__py_unwatch_termination(PyObject *module, PyObject *unused);
 PyObject *irx__py_catch_termination(PyObject *module, PyObject *unused);
+PyObject *irx__py_count_sigterms(PyObject *module, PyObject *unused);
 PyObject *irx__py_is_terminating(PyObject *module, PyObject *unused);
 
 /* Makes the bell readable, if the handle has one. From any thread. */

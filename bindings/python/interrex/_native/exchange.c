@@ -4,6 +4,8 @@
  * do and for the same reason. Who may do what is the core's to say: here its refusal gets the
  * words that the caller's arguments explain. */
 #include "binding.h"
+/* After <Python.h>, as every header must be. */
+#include "features/jobs/job_backend.h"
 
 #include <stdio.h>
 
@@ -102,6 +104,16 @@ PyObject *irx__py_send(PyObject *object, PyObject *args)
     const char *story = size_text(code, "a message", (size_t)length,
                                   irx_election_message_max(election), text, sizeof text);
     return irx__py_ticket_or(code, ticket, story ? story : send_text(code, audience));
+}
+
+PyObject *irx__py_check_ledger(PyObject *object, PyObject *will_restore)
+{
+    irx_election *election = ((irx__py_handle *)object)->election;
+    irx_error error;
+    if (election && irx__jobs_check_backend(election, will_restore == Py_True, &error) != 0) {
+        return irx__py_raise(error.code, error.text);
+    }
+    Py_RETURN_NONE;
 }
 
 PyObject *irx__py_check_saving(PyObject *object, PyObject *unused)

@@ -2,6 +2,8 @@
  * alone, as those in calls.c do. A group's handle has a bell: one descriptor that becomes readable
  * when any of the group's elections has events, so that a partition needs no descriptor of its own. */
 #include "binding.h"
+/* After <Python.h>, as every header must be. */
+#include "features/groups/key_map.h"
 
 #include <errno.h>
 
@@ -128,6 +130,13 @@ PyObject *irx__py_note_owned(PyObject *object, PyObject *args)
 PyObject *irx__py_note_working(PyObject *object, PyObject *args)
 {
     return note(object, args, irx_election_note_working);
+}
+
+PyObject *irx__py_note_key_use(PyObject *object, PyObject *unused)
+{
+    (void)unused;
+    irx__key_map_note_use(((irx__py_handle *)object)->election);
+    Py_RETURN_NONE;
 }
 
 /* (running, failing) */

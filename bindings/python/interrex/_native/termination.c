@@ -54,7 +54,7 @@ PyObject *irx__py_catch_termination(PyObject *module, PyObject *unused)
 {
     (void)module;
     (void)unused;
-    irx__termination_catch(false);
+    irx__termination_catch(IRX__SIGTERM, false);
     return Py_NewRef(Py_None);
 }
 
@@ -63,4 +63,12 @@ PyObject *irx__py_is_terminating(PyObject *module, PyObject *unused)
     (void)module;
     (void)unused;
     return PyBool_FromLong(irx__termination_has_begun());
+}
+
+PyObject *irx__py_count_sigterms(PyObject *module, PyObject *unused)
+{
+    (void)module;
+    (void)unused;
+    irx__termination_delegate(IRX__SIGTERM, false);
+    return PyLong_FromUnsignedLong(irx__termination_delegated());
 }

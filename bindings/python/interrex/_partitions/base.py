@@ -216,6 +216,7 @@ class BasePartitions(Generic[E]):
         Its index is ``zlib.crc32`` of the key's UTF-8 bytes, modulo the number of partitions. An
         integer counts as its decimal text.
         """
+        self._handle.note_key_use()
         return self.partitions[zlib.crc32(_bytes_of(key)) % len(self.partitions)]
 
     def owner_of(self, key: str | bytes | int) -> Member | None:

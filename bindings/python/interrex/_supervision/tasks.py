@@ -8,6 +8,7 @@ from typing import Generic, Protocol, TypeVar
 
 from interrex._common import db_connections
 from interrex._common.background import until_closed
+from interrex._common.signals import is_from_signal
 from interrex._common.wrappers import name_of
 from interrex._member.lead_aio import Body, Leadership
 from interrex._member.tasks import Tasks
@@ -33,6 +34,13 @@ class Handler(Protocol[R_co]):
     async def pause(self, seconds: float) -> None: ...
 
 
+def _ends_task(error: BaseException) -> bool:
+    """Work that calls ``sys.exit`` has only failed, or it would end every replica in turn."""
+    if isinstance(error, SystemExit):
+        return is_from_signal(error)
+    return isinstance(error, KeyboardInterrupt | GeneratorExit)
+
+
 async def supervise(supervisor: Supervisor, handler: Handler[R]) -> tuple[R] | None:
     """Await the handler until it returns its result; None if it is given up or interrupted."""
     task = asyncio.current_task()
@@ -47,10 +55,10 @@ async def supervise(supervisor: Supervisor, handler: Handler[R]) -> tuple[R] | N
                 try:
                     with db_connections.checked_async():
                         result = await handler.call(run)
-                except KeyboardInterrupt, SystemExit, GeneratorExit:
-                    supervisor.end(run, None, is_cancelled=True)
-                    raise
                 except BaseException as error:
+                    if _ends_task(error):
+                        supervisor.end(run, None, is_cancelled=True)
+                        raise
                     # A handler that awaits a cancelled task raises CancelledError too.
                     is_cancelled = task.cancelling() > cancels_before
                     pause = supervisor.end(run, error, is_cancelled=is_cancelled)

@@ -209,6 +209,7 @@ suite_recipes() {
     needs recipes/queue-trial node/install-queues
     waits recipes/outbox-trial "${offline[@]}" node --test --test-reporter=spec tests/outbox-trial/trial.test.js
     needs recipes/outbox-trial node/install-queues
+    waits recipes/shutdown-trial "${offline[@]}" node --test --test-reporter=spec tests/shutdown-trial/trial.test.js
     node_file tests/planned-failover/recipe.test.js
     heavy recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py # it has limits of its own
     early recipes/{install-mosquitto,faults,feed-trial} recipes/test_{beside_plain,mqtt_gateway,tenant_events,call_faults}.py

@@ -23,10 +23,8 @@ sed -i "s/60_000/1000/; s/name: 'billing'/links: 'off', drainLimit: 60_000, &/" 
 cat >report.js <<'JS'
 import { once } from 'node:events';
 
-export async function sendReport({ leadership }) {
+export async function sendReport() {
   process.send('the job runs');
-  await once(leadership.draining, 'abort');
-  process.send('the job drains');
   await once(process, 'message');
 }
 JS
@@ -35,7 +33,7 @@ cat >app/export/route.js <<'JS'
 export async function POST(request) {
   process.send('the request runs');
   const text = await request.text();
-  return Response.json(await globalThis.locks.withLock('export', () => text));
+  return Response.json(await globalThis.election.withLock('export', () => text));
 }
 JS
 
@@ -48,7 +46,7 @@ for variant; do
     claim "$variant: it builds" node_modules/.bin/next build "--${variant#*-}"
     mv .next/standalone "$work/image"
     rm -rf node_modules/{,@}interrex
-    claim 'SIGTERM lets a job and a request finish' node "$root/tests/package/next/drains.js" "$work/image/server.js"
+    claim 'a signal lets a job and a request finish' node "$root/tests/package/next/drains.js" "$work/image/server.js"
     find "$work/image" -name interrex.node -delete
     refused 'without the addon, the error names the fix' 'Install and build the application' \
         node -e "new (require('$work/image/node_modules/interrex').Election)({ name: 'a', url: 'memory:' })"

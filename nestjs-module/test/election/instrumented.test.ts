@@ -357,26 +357,5 @@ describe('a @LeaderCron method', () => {
       await until('it has run twice', () => runs >= 2);
       assertLogged(/job "work": its timer was taken out .* not recorded/);
     });
-
-    it('on a backend without a ledger', async () => {
-      const servers = await Promise.all([startRedis(), startRedis(), startRedis()]);
-      try {
-        const url = `redis+quorum://${servers.map(({ port }) => `127.0.0.1:${port}`).join()}`;
-        const app = await bootWith(
-          { name: uniqueName(), url },
-          { imports: [ScheduleModule.forRoot()], providers: [Work] },
-          logger,
-        );
-        await until('it has run twice', () => runs >= 2);
-        assertLogged(/job "work": its ticks are not recorded/);
-        Object.assign(app.get(Work), { work: () => Promise.reject(new Error('refused')) });
-        let problem;
-        while (!(problem = (await app.get(LeaderElectionService).problems())[0])) await tick();
-        assert.deepEqual([problem.kind, problem.name], ['work-failing', 'work']);
-      } finally {
-        await closeAll();
-        await Promise.all(servers.map((server) => server.stop()));
-      }
-    });
   });
 });

@@ -12,9 +12,6 @@ import {
   boot,
   bootWith,
   closeAll,
-  RecordingLogger,
-  startRedis,
-  tick,
   uniqueName,
   until,
 } from '../support.js';
@@ -61,35 +58,37 @@ describe('a job that may be repeated', () => {
   });
 });
 
-describe('a job with retry: false, on a backend without locks or a ledger', () => {
-  it('keeps its runs apart, and lets a limited number of ticks wait', async () => {
-    const servers = await Promise.all([startRedis(), startRedis(), startRedis()]);
-    let release = () => {};
-    const released = new Promise<void>((resolve) => (release = resolve));
-    let [runs, running, most] = [0, 0, 0];
+describe('a backend without a lasting ledger', () => {
+  afterEach(() => closeAll().catch(() => {})); // Nest repeats the failure of a boot when it closes
+
+  it('fails the startup of an application with a job', async () => {
     class Work {
-      @LeaderInterval(10, { name: 'work', retry: false, timeLimit: Infinity })
+      @LeaderInterval(1000, { name: 'work', retry: false })
+      async work() {}
+    }
+    const url = 'redis+quorum://127.0.0.1:1,127.0.0.1:2,127.0.0.1:3';
+    await assert.rejects(bootWith({ name: uniqueName(), url }, { providers: [Work] }), {
+      code: 'UNSUPPORTED',
+      message: /job ledger.*Use a poll/,
+    });
+  });
+});
+
+describe('a job with waitForCompletion', () => {
+  it('that hangs does not hold up the shutdown', async () => {
+    let isRunning = false;
+    class Work {
+      @LeaderCron('* * * * * *', { name: 'work', retry: false, waitForCompletion: true })
       async work() {
-        most = Math.max(most, ++running);
-        await released;
-        if (++runs < 5) await tick();
-        running--;
+        isRunning = true;
+        await new Promise(() => {});
       }
     }
-    try {
-      const url = `redis+quorum://${servers.map(({ port }) => `127.0.0.1:${port}`).join()}`;
-      const logger = new RecordingLogger();
-      await bootWith({ name: uniqueName(), url }, { providers: [Work] }, logger);
-      await until('a tick is skipped', () => logger.lines.some((it) => /was skipped/.test(it)));
-      release();
-      await until('the others have run', () => runs > 100);
-      assert.equal(most, 1);
-      const errors = logger.lines.filter((line) => line.startsWith('error'));
-      assert.match(errors.join('\n'), /^error job "work": its ticks are not recorded.*$/);
-    } finally {
-      release();
-      await closeAll();
-      await Promise.all(servers.map((server) => server.stop()));
-    }
+    const metadata = { imports: [ScheduleModule.forRoot()], providers: [Work] };
+    const app = await bootWith({ name: uniqueName(), drainLimit: 100 }, metadata);
+    await until('it runs', () => isRunning);
+    let isClosed = false;
+    void app.close().then(() => (isClosed = true));
+    await until('the application has closed', () => isClosed);
   });
 });

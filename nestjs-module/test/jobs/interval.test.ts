@@ -1,4 +1,4 @@
-/** `@LeaderInterval`, `jitter`, and the warnings about timers that count from the start of their process. */
+/** `@LeaderInterval`, `jitter`, and the refusal of timers that count from the start of their process. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Inject, Injectable } from '@nestjs/common';
@@ -6,7 +6,7 @@ import { Cron, Interval, ScheduleModule, Timeout } from '@nestjs/schedule';
 import { LeaderElectionService, LeaderInterval, LeaderOnly } from '@interrex/nestjs';
 import { LeaderCron, LeaderScheduler } from '@interrex/nestjs/schedule';
 import type { JobRun } from 'interrex';
-import { bootWith, closeAll, RecordingLogger, uniqueName, until } from '../support.js';
+import { bootWith, closeAll, RecordingLogger, refusalOf, uniqueName, until } from '../support.js';
 
 describe('periods', () => {
   afterEach(closeAll);
@@ -150,7 +150,7 @@ describe('periods', () => {
     }
   });
 
-  it('are recommended where @LeaderOnly guards a timer, except for a poll', async () => {
+  it('are required where @LeaderOnly guards a timer, except for a poll', async () => {
     @Injectable()
     class Timers {
       @Interval(60_000)
@@ -159,16 +159,19 @@ describe('periods', () => {
       @LeaderOnly()
       @Timeout(0)
       async seed() {}
+      @Cron('0 3 * * *')
+      @LeaderOnly()
+      async report() {}
       @Interval(1000)
       @LeaderOnly()
       async poll() {}
     }
-    const logger = new RecordingLogger();
-    await bootWith({ name: uniqueName() }, { providers: [Timers] }, logger);
-    const [clean, seed, ...others] = logger.lines;
-    assert.match(clean!, /Timers.clean .*@LeaderInterval\(60000, /);
-    assert.match(seed!, /Timers.seed .*once per release/);
-    assert.deepEqual(others, []);
+    const refusal = await refusalOf({ providers: [Timers] });
+    await closeAll().catch(() => {}); // Nest repeats the failure of a boot when it closes
+    assert.match(refusal, /^3 jobs need a change/);
+    assert.match(refusal, /@LeaderInterval\(60000, \{ name: .Timers.clean., retry: false \}\)/);
+    assert.match(refusal, /Timers.seed:\n.*once per release/);
+    assert.match(refusal, /@LeaderCron\(.0 3 \* \* \*., \{ name: .Timers.report., /);
   });
 
   it('runOnce with a build number runs once per release of a rolling deploy', async () => {

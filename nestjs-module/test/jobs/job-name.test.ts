@@ -10,7 +10,7 @@ import {
 } from '@interrex/nestjs';
 import { LeaderCron } from '@interrex/nestjs/schedule';
 import { current, type JobRun } from 'interrex';
-import { boot, bootWith, closeAll, startRedis, uniqueName, until } from '../support.js';
+import { boot, bootWith, closeAll, uniqueName, until } from '../support.js';
 
 @Injectable()
 class Reports {
@@ -55,17 +55,6 @@ describe("a job's name", () => {
     await app.get(LeaderElectionService).runNow('yearly');
     await until('it has run', () => seen.size === 3);
     assert.ok(seen.has('yearly yearly'));
-  });
-
-  it('is in runs that no ledger records', async () => {
-    const servers = await Promise.all([startRedis(), startRedis(), startRedis()]);
-    try {
-      const addresses = servers.map(({ port }) => `127.0.0.1:${port}`);
-      await assertScheduled(`redis+quorum://${addresses.join()}`);
-    } finally {
-      await closeAll();
-      await Promise.all(servers.map((server) => server.stop()));
-    }
   });
 
   it('is in runJob(), and a run that a test builds needs none', async () => {

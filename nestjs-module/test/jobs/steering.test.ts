@@ -211,5 +211,6 @@ describe('steering a job', () => {
     await until('the successor runs it', () => ticks.length > 0);
     assert.ok(ticks[0]! > last.skippedTick!);
     assert.deepEqual(standby.logger.lines, []);
+    assert.match(leader.logger.lines.join('\n'), /^warn .*on this instance only.*pauseJob.*$/);
   });
 });

@@ -1,8 +1,9 @@
 'use strict';
-// SIGTERM to a program without a listener drains and hands over; one with a listener is left alone.
+// A signal to a program without a listener drains and hands over. A listener for SIGTERM gets it after the drain.
 
 const assert = require('node:assert/strict');
 const { describe, it } = require('node:test');
+const { setTimeout: sleep } = require('node:timers/promises');
 const { Election } = require('interrex');
 const { run } = require('../support/child.js');
 const { freshName, started, until } = require('../support/elections.js');
@@ -41,11 +42,24 @@ async function assertEnd(child, lines, end = [null, 'SIGTERM']) {
   assert.deepEqual([[code, signal], child.lines, errors], [end, lines, '']);
 }
 
-async function terminated(t, source, settings = ALONE) {
+async function terminated(t, source, settings = ALONE, signal = 'SIGTERM') {
   const child = run(t, source, settings);
   await child.line('ready');
-  child.kill('SIGTERM');
+  child.kill(signal);
   return child;
+}
+
+/** One that follows at once counts as a copy of the first. */
+async function signalAgain(child) {
+  await sleep(150);
+  child.kill('SIGTERM');
+}
+
+function runAsProcess1(t, body) {
+  const source = `const settings = ${JSON.stringify(ALONE)}; ${program(body)}`;
+  const parent = `require('node:child_process').spawn(settings.shift(), settings, { stdio: 'inherit' })
+    .on('exit', (code) => process.exit(code));`;
+  return run(t, parent, [...asProcess1(), process.execPath, '-e', source]);
 }
 
 onMedium('redis', (place) => {
@@ -171,8 +185,28 @@ describe('without a listener', () => {
   it('a second signal ends the drain', async (t) => {
     const child = await terminated(t, program('election.lead(stuck);'));
     await child.line('draining');
-    child.kill('SIGTERM');
+    await signalAgain(child);
     await assertEnd(child, ['ready', 'draining']);
+  });
+
+  it('a copy of the signal that a parent forwards does not', async (t) => {
+    const source = program(`election.lead((it) => {
+      process.kill(process.pid, 'SIGTERM'), process.kill(process.pid, 'SIGTERM');
+      return work(it);
+    });`);
+    await assertEnd(run(t, source, ALONE), ['ready', 'finished']);
+  });
+
+  it('SIGINT drains too', async (t) => {
+    const child = await terminated(t, program('later(election.lead(work));'), ALONE, 'SIGINT');
+    await assertEnd(child, ['ready', 'finished'], [null, 'SIGINT']);
+  });
+
+  it("a cluster's worker drains when its primary dies", async (t) => {
+    const source = `const cluster = require('node:cluster');
+      if (cluster.isWorker) { ${program('election.lead(work);')} }
+      else cluster.setupPrimary({ exec: 'unused', execArgv: ['-e', process._eval] }), cluster.fork();`;
+    await assertEnd(await terminated(t, source), ['ready', 'finished']);
   });
 
   it('a program that ends meanwhile does not report success', async (t) => {
@@ -181,13 +215,8 @@ describe('without a listener', () => {
   });
 
   it('process 1 drains, and exits with 143', async (t) => {
-    const source = `const settings = ${JSON.stringify(ALONE)}; ${program(
-      `election.lead((it) => (process.kill(1, 'SIGTERM'), work(it)));`,
-    )}`;
-    const command = [...asProcess1(), process.execPath, '-e', source];
-    const parent = `require('node:child_process').spawn(settings.shift(), settings, { stdio: 'inherit' })
-      .on('exit', (code) => process.exit(code));`;
-    await assertEnd(run(t, parent, command), ['ready', 'finished'], [143, null]);
+    const child = runAsProcess1(t, `election.lead((it) => (process.kill(1, 'SIGTERM'), work(it)));`);
+    await assertEnd(child, ['ready', 'finished'], [143, null]);
   });
 
   it("a cluster's worker drains", async (t) => {
@@ -236,37 +265,109 @@ describe('the signal ends the process at once', () => {
 describe("the application's listener", () => {
   // It outlasts the limit that the process would have without it.
   const LISTENER = `process.on('SIGTERM', async () => {
-    await sleep(1500);
+    await sleep(2500);
     say(election.isLeader() + ' ' + process.listenerCount('SIGTERM'));
     await election.stop();
   });`;
+  const EXITS = `process.on('SIGTERM', () => (say('heard'), process.exit(0)));`;
 
   for (const [when, start] of Object.entries({
     before: LISTENER + STARTED,
     after: STARTED + LISTENER,
   })) {
-    it(`is alone in charge if it is added ${when} the start`, async (t) => {
-      const source = program('later(election.lead(work));', start);
-      const lines = ['ready', 'true 1', 'finished', 'later code'];
-      await assertEnd(await terminated(t, source, BRIEF), lines, [0, null]);
+    it(`ends the process, if it is added ${when} the start`, async (t) => {
+      const source = program('election.lead(work);', start);
+      await assertEnd(await terminated(t, source, BRIEF), ['ready', 'finished', 'false 1'], [0, null]);
     });
   }
+
+  for (const [kind, body] of Object.entries({
+    'a loop': 'election.lead(work);',
+    'a job': `election.runOnce('job', 1, (run) => work(run.leadership));`,
+    'a partition': `const group = new Partitions({ ...settings, name: 'group', partitions: 1 });
+      await group.start(), group.run((_, leadership) => work(leadership));`,
+  })) {
+    it(`runs after ${kind}`, async (t) => {
+      const child = await terminated(t, program(EXITS + body));
+      await assertEnd(child, ['ready', 'finished', 'heard'], [0, null]);
+    });
+  }
+
+  it('runs before work is aborted that waits for it', async (t) => {
+    const source = program(`election.lead(async (leadership) => {
+      say('ready');
+      await once(process, 'SIGTERM');
+      say(leadership.check());
+      process.exit(0);
+    });`);
+    const child = await terminated(t, source, { ...ALONE, drainLimit: 3000 });
+    await assertEnd(child, ['ready', 'true'], [0, null]);
+  });
+
+  it('can still publish, take a lock and resign', async (t) => {
+    const source = program(`await election.whenLeader();
+      process.on('SIGTERM', async () => {
+        await sleep(100);
+        await election.publish('last');
+        await election.withLock('key', () => say(election.value));
+        await election.resign();
+        await election.stop();
+      });
+      say('ready');`);
+    await assertEnd(await terminated(t, source), ['ready', 'last'], [0, null]);
+  });
+
+  it('leads again after start(), and then drains again', async (t) => {
+    const source = program(`
+      process.once('SIGTERM', async () => { ${EXITS} await election.start(); });
+      await election.whenLeader(), await election.tryLead(work);
+      await election.lead(async (it) => (say('again'), work(it)));`);
+    const child = await terminated(t, source);
+    await child.line('again');
+    await signalAgain(child);
+    const lines = ['ready', 'finished', 'again', 'ready', 'finished', 'heard'];
+    await assertEnd(child, lines, [0, null]);
+  });
+
+  it('gets a second signal at once, and runs once', async (t) => {
+    const child = await terminated(t, program(`${EXITS} election.lead(stuck);`));
+    await child.line('draining');
+    await signalAgain(child);
+    await assertEnd(child, ['ready', 'draining', 'heard'], [0, null]);
+  });
+
+  it('runs at once with handleSignals: false, and for SIGINT', async (t) => {
+    for (const [signal, handleSignals] of [['SIGTERM', false], ['SIGINT', true]]) {
+      const source = program(`election.lead(stuck);
+        process.on('${signal}', () => (say(election.isLeader()), process.exit(0)));`);
+      const child = await terminated(t, source, { ...ALONE, handleSignals }, signal);
+      await assertEnd(child, ['ready', 'true'], [0, null]);
+    }
+  });
 
   it('that is called once leaves the second signal its default action', async (t) => {
     const source = program(`
       process.once('SIGTERM', () => sleep(100).then(() => say('heard')));
-      election.lead(stuck);`);
+      election.lead(work);`);
     const child = await terminated(t, source);
     await child.line('heard');
     child.kill('SIGTERM');
-    await assertEnd(child, ['ready', 'heard']);
+    await assertEnd(child, ['ready', 'finished', 'heard']);
   });
 
-  it('from signal-exit ends the process', async (t) => {
-    const file = JSON.stringify(require.resolve('signal-exit'));
-    const source = program(`
-      require(${file}).onExit(() => void say('cleanup'));
-      election.lead(stuck);`);
-    await assertEnd(await terminated(t, source), ['ready', 'cleanup']);
+  it('that raises the signal again ends process 1 too, as that of Nest does', async (t) => {
+    const child = runAsProcess1(t, `process.once('SIGTERM', () => process.kill(1, 'SIGTERM'));
+      election.lead((it) => (process.kill(1, 'SIGTERM'), work(it)));`);
+    await assertEnd(child, ['ready', 'finished'], [143, null]);
   });
+
+  for (const signal of ['SIGTERM', 'SIGINT']) {
+    it(`from signal-exit ends the process after the drain, at ${signal}`, async (t) => {
+      const source = program(`
+        require(${JSON.stringify(require.resolve('signal-exit'))}).onExit(() => void say('cleanup'));
+        election.lead(work);`);
+      const child = await terminated(t, source, ALONE, signal);
+      await assertEnd(child, ['ready', 'finished', 'cleanup'], [null, signal]);
+    });
+  }
 });

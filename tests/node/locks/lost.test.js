@@ -183,3 +183,20 @@ for (const [kind, start] of Object.entries(STORES)) {
       });
   });
 }
+
+it('the release of a lost lock rejects once, and only for a caller that awaits it', async (t) => {
+  const server = await startRedis();
+  t.after(() => server.stop());
+  const proxy = await startProxy(t, server.port);
+  const election = await started(t, { name: freshName(), url: `redis://127.0.0.1:${proxy.port}` });
+  const take = (key) => election.lock(key, { lease: 1000 });
+  const locks = await Promise.all(['released', 'disposed', 'unawaited'].map(take));
+  proxy.silence();
+  await until(() => locks.every(({ signal }) => signal.aborted), 'the locks are lost');
+  proxy.restore();
+  const [released, disposed, unawaited] = locks;
+  void unawaited.release();
+  await assert.rejects(released.release(), { code: 'LOST' });
+  await released[Symbol.asyncDispose]();
+  await assert.rejects(disposed[Symbol.asyncDispose](), { code: 'LOST' });
+});

@@ -1,5 +1,5 @@
 'use strict';
-// Sends SIGTERM to the application of next.sh during a job, and then during a request too: drains.js SERVER.
+// Sends a signal to the application of next.sh during a job, and then during a request too: drains.js SERVER.
 
 const assert = require('node:assert/strict');
 const { fork } = require('node:child_process');
@@ -8,10 +8,11 @@ const http = require('node:http');
 const { json } = require('node:stream/consumers');
 const { it } = require('node:test');
 const { Election } = require('../../..');
+const { until } = require('../../node/support/elections.js');
 const { freePort, startRedis } = require('../../node/support/redis.js');
 
-for (const hasRequest of [false, true]) {
-  it(hasRequest ? 'a job and a request' : 'a job', { timeout: 120_000 }, async (t) => {
+for (const [signal, hasRequest] of [['SIGTERM', false], ['SIGTERM', true], ['SIGINT', true]]) {
+  it(`${signal}: ${hasRequest ? 'a job and a request' : 'a job'}`, { timeout: 120_000 }, async (t) => {
     const redis = await startRedis();
     const port = await freePort();
     const env = { ...process.env, REDIS_URL: redis.url, HOSTNAME: '127.0.0.1', PORT: port };
@@ -43,15 +44,15 @@ for (const hasRequest of [false, true]) {
       request.write('exported');
       await says('the request runs');
     }
-    server.kill('SIGTERM');
-    await says('the job drains');
+    server.kill(signal);
+    await until(() => standby.members().some((it) => !it.candidate), 'the job drains');
     server.send('finish');
-    await standby.whenLeader();
     if (request) {
       const [response] = await once(request.end(), 'response');
       assert.deepEqual(await json(response), { value: 'exported' });
     }
     assert.deepEqual(await exit, [143, null]);
+    await standby.whenLeader();
     const [report] = await standby.jobs();
     assert.equal(report.outcome, 'done');
   });

@@ -4,6 +4,7 @@ import contextlib
 import json
 import signal
 import textwrap
+import time
 
 import pytest
 import redis
@@ -318,6 +319,7 @@ def test_a_second_signal_ends_the_drain(ready):
     program = ready(within(THREADS, "election.run(stuck)"))
     program.signal(signal.SIGTERM)
     assert program.line() == "draining"
+    time.sleep(0.15)  # or it counts as a copy of the first
     assert last_words(program) == ""
 
 
@@ -451,7 +453,7 @@ def test_the_handler_of_the_application_is_alone_in_charge(ready, order):
     code = """
         election = Election(**options)
         def handler(*_):
-            time.sleep(1.5)  # longer than the process would have without it
+            time.sleep(2.5)  # longer than the process would have without it
             print(election.is_leader())
             election.stop()
         def install():

@@ -51,7 +51,7 @@ def rows_of(method, flavour="threads"):
         for name, row in TABLE["rows"].items()
         if (IN_FULL or row.get("share"))
         and (row.get("runOnce") if method == "run_once" else row.get("runOnce") != "only")
-        and row.get("only", flavour) == flavour
+        and flavour in row.get("only", flavour).split()
         and option_names(row) <= set(TABLE["options"][method])
     }
 

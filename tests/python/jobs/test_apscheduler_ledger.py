@@ -14,7 +14,7 @@ from apscheduler.jobstores.redis import RedisJobStore
 from apscheduler.schedulers.asyncio import AsyncIOScheduler
 from apscheduler.schedulers.background import BackgroundScheduler
 from apscheduler.triggers.cron import CronTrigger
-from conftest import LASTING, LIMIT, RedisServer, eventually
+from conftest import LASTING, LIMIT, eventually, refused
 
 from interrex import Election, aio, apscheduler, current
 from interrex._apscheduler import schedule as _aps_schedule
@@ -413,52 +413,46 @@ def test_an_error_of_the_store_does_not_end_the_scheduler(member, caplog):
     assert is_unbroken(one.times()[:3])
 
 
-def test_failing_jobs_are_problems_without_a_ledger(
-    member, name, tmp_path_factory, request, monkeypatch
-):
+def test_failing_jobs_are_problems_beside_a_foreign_ledger(member, name, monkeypatch):
     monkeypatch.setattr(apscheduler, "_SWEEP", STEP)
-    servers = [RedisServer(tmp_path_factory.mktemp("redis")) for _ in range(3)]
-    for server in servers:
-        request.addfinalizer(server.end)
-    url = "redis+quorum://" + ",".join(f"127.0.0.1:{server.port}" for server in servers)
-    one = member(election=Election(name, url=url, timeout=5, links="off"))
-    for job in ("repaired", "removed"):
-        one.scheduler.add_job(operator.truediv, args=(1, 0), id=job, **EVERY_STEP)
-    eventually(lambda: [it.kind for it in one.election.problems()] == ["work-failing"] * 2)
-    one.scheduler.modify_job("repaired", args=(1, 1))
-    one.scheduler.remove_job("removed")
-    eventually(lambda: not one.election.problems(), 45 + LIMIT)  # a problem clears late
-    one.election.stop()
+    with Election(f"{name}.cron", url="memory:", **LASTING) as other:
+        eventually(other.is_leader)
+        other.publish({"mine": 1})
+        other.set_eligible(False)
+        one = member()
+        for job in ("repaired", "removed"):
+            one.scheduler.add_job(operator.truediv, args=(1, 0), id=job, **EVERY_STEP)
+
+        def failing():
+            return [it for it in one.election.problems() if it.kind == "work-failing"]
+
+        eventually(lambda: len(failing()) == 2)
+        one.scheduler.modify_job("repaired", args=(1, 1))
+        one.scheduler.remove_job("removed")
+        eventually(lambda: not failing(), 45 + LIMIT)  # a problem clears late
 
 
-@stores
-def test_a_backend_without_a_ledger(member, name, shared, tmp_path_factory, request, caplog):
-    servers = [RedisServer(tmp_path_factory.mktemp("redis")) for _ in range(3)]
-    for server in servers:
-        request.addfinalizer(server.end)
-    url = "redis+quorum://" + ",".join(f"127.0.0.1:{server.port}" for server in servers)
-    first = member(shared, election=Election(name, url=url, timeout=5))
-    eventually(first.election.is_leader)
-    second = member(shared, election=Election(name, url=url, timeout=5))
-    for one in [first] if shared else [first, second]:
-        one.scheduler.add_job(nothing, id="report", **EVERY_STEP)
-    first.runs(2)
-    if not shared:
-        # Whoever leads at a run time runs it, so the standby must have passed them all.
-        first.scheduler.remove_job("report")
-        for _ in range(2):  # a look moves the job on before it decides about the run
-            end = soon(1)
-            eventually(lambda end=end: second.scheduler.get_job("report").next_run_time > end)
-    first.election.stop()
-    second.runs(2)
-    second.election.stop()
-    assert max(first.times()) < min(second.times())
-    logged = [each for each in caplog.records if "is run unrecorded" in each.getMessage()]
-    assert [each.levelname for each in logged] == ["ERROR"] * 2  # once by each member
-    if not shared:
-        standby = member(election=Election(name, url=url, timeout=5, candidate=False))
-        standby.scheduler.add_job(nothing, id="mail")
-        eventually(lambda: "apscheduler:mail is not run in this process" in caplog.text)
+def test_a_backend_without_a_ledger_is_refused(name):
+    election = Election(name, url="redis+quorum://127.0.0.1:1,127.0.0.1:2,127.0.0.1:3")
+    refused("UNSUPPORTED", lambda: gate(BackgroundScheduler(), election), "job ledger")
+
+
+@pytest.mark.parametrize("jitter", [None, 1])
+def test_a_run_that_a_deploy_has_moved_into_the_past_is_reported(member, jitter):
+    def every_8_s(offset):
+        start = began + timedelta(seconds=offset)
+        seconds = ",".join(str((start.second + 8 * count) % 60) for count in range(3))
+        return {"trigger": "cron", "second": seconds, "id": "report", "jitter": jitter}
+
+    old, new = leading(member()), member()
+    began = datetime.now(UTC) + timedelta(seconds=1)
+    old.scheduler.add_job(nothing, **every_8_s(0))
+    old.runs()
+    eventually(lambda: datetime.now(UTC) > began + timedelta(seconds=5.5))
+    old.election.stop()
+    new.scheduler.add_job(nothing, **every_8_s(5))
+    new.runs()
+    assert new.records()["apscheduler:report"].misses["count"] == 1
 
 
 def test_a_test_election_decides_whether_jobs_run(member):

@@ -195,25 +195,6 @@ async def test_apscheduler_reports_a_cancelled_subtask(name, is_local):
     assert isinstance(error, asyncio.CancelledError)
 
 
-def test_an_exit_of_a_job_ends_its_event_loop(programs):
-    code = """
-        import asyncio, logging, sys
-        from interrex import aio
-        logging.basicConfig(stream=sys.stdout)
-        async def main():
-            async with aio.Election("exits", url="memory:") as election:
-                election.every("bill", 0.05, lambda _: sys.exit(3), retry=False)
-                await asyncio.Event().wait()
-        try:
-            asyncio.run(main())
-        except SystemExit as error:
-            print(error.code)
-    """
-    lines = programs(code).finish().splitlines()
-    assert "SystemExit: 3" in lines
-    assert lines[-1] == "3"
-
-
 class GreenTimeout(BaseException):
     """As gevent.Timeout is, which may be the job's or its caller's."""
 

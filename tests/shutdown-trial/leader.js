@@ -42,7 +42,11 @@ async function plain() {
 async function nest() {
   const { Injectable, Module } = require('@nestjs/common');
   const { NestFactory } = require('@nestjs/core');
-  const { LeaderElectionModule, LeaderElectionService, LeaderInterval } = require('@interrex/nestjs');
+  const {
+    LeaderElectionModule,
+    LeaderElectionService,
+    LeaderInterval,
+  } = require('@interrex/nestjs');
   class Jobs {
     async run(run) {
       await job(app.get(LeaderElectionService), run);
@@ -54,7 +58,11 @@ async function nest() {
   }
   const decorators = [LeaderInterval(round.periodMs, { name: 'job', retry: true, passRun: true })];
   const method = Object.getOwnPropertyDescriptor(Jobs.prototype, 'run');
-  Object.defineProperty(Jobs.prototype, 'run', Reflect.decorate(decorators, Jobs.prototype, 'run', method));
+  Object.defineProperty(
+    Jobs.prototype,
+    'run',
+    Reflect.decorate(decorators, Jobs.prototype, 'run', method),
+  );
   Injectable()(Jobs);
   class App {}
   const elections = LeaderElectionModule.forRoot({ ...round.options, candidate: true });

@@ -174,10 +174,11 @@ interface ErrorReporting {
 
 interface SignalHandling<Text = never> {
   /**
-   * If the application has no listener for SIGTERM, that signal stops the election, and then ends the process. With false,
-   * it does not wait for this election. Default: true.
+   * If the application has no listener for SIGTERM or SIGINT, that signal stops the election, and then ends the process. A
+   * listener for SIGTERM runs after the leader work has drained, and the member competes no more until its next `start()`.
+   * With false, the signals leave this election alone. Default: true.
    *
-   * The process ends at most one second after `drainLimit`, or at once at a second SIGTERM. Outside leader work and locks,
+   * Without a listener, the process ends within two seconds after `drainLimit`, or at a second signal. Outside leader work and locks,
    * calls that this stop ends neither return nor throw. A call that succeeds still returns while any work is unfinished,
    * since that work may need it.
    */

@@ -17,7 +17,7 @@ export interface WithLockOptions {
 
 /** A lock that is held until `release()`, or to the end of its `await using` block. */
 export interface Lock extends Leadership, AsyncDisposable {
-  /** Never rejects. It may be called again, and is needed after a loss too. */
+  /** Rejects with `LOST` if the lock was lost, but is needed then too. A further call resolves. */
   release(): Promise<void>;
 }
 

@@ -25,8 +25,6 @@ import {
   closeAll,
   RecordingLogger,
   refusalOf,
-  startRedis,
-  tick,
   until,
   uniqueName,
   wrapping,

@@ -8,13 +8,7 @@ import {
   LeaderInterval,
 } from '@interrex/nestjs';
 import { LeaderCron } from '@interrex/nestjs/schedule';
-import {
-  boot,
-  bootWith,
-  closeAll,
-  uniqueName,
-  until,
-} from '../support.js';
+import { boot, bootWith, closeAll, uniqueName, until } from '../support.js';
 
 describe('a job that may be repeated', () => {
   afterEach(closeAll);

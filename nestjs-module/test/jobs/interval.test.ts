@@ -6,7 +6,7 @@ import { Cron, Interval, ScheduleModule, Timeout } from '@nestjs/schedule';
 import { LeaderElectionService, LeaderInterval, LeaderOnly } from '@interrex/nestjs';
 import { LeaderCron, LeaderScheduler } from '@interrex/nestjs/schedule';
 import type { JobRun } from 'interrex';
-import { bootWith, closeAll, RecordingLogger, refusalOf, uniqueName, until } from '../support.js';
+import { bootWith, closeAll, refusalOf, uniqueName, until } from '../support.js';
 
 describe('periods', () => {
   afterEach(closeAll);

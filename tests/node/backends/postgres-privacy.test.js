@@ -22,7 +22,12 @@ describe('a role without privileges', () => {
     await acquainted(leader, standby);
 
     await server.say('CREATE ROLE stranger LOGIN');
-    const stranger = new Client({ host: '127.0.0.1', port: server.port, user: 'stranger', database: 'postgres' });
+    const stranger = new Client({
+      host: '127.0.0.1',
+      port: server.port,
+      user: 'stranger',
+      database: 'postgres',
+    });
     await stranger.connect();
     t.after(() => stranger.end());
     const overheard = [];

@@ -215,7 +215,10 @@ describe('without a listener', () => {
   });
 
   it('process 1 drains, and exits with 143', async (t) => {
-    const child = runAsProcess1(t, `election.lead((it) => (process.kill(1, 'SIGTERM'), work(it)));`);
+    const child = runAsProcess1(
+      t,
+      `election.lead((it) => (process.kill(1, 'SIGTERM'), work(it)));`,
+    );
     await assertEnd(child, ['ready', 'finished'], [143, null]);
   });
 
@@ -277,7 +280,11 @@ describe("the application's listener", () => {
   })) {
     it(`ends the process, if it is added ${when} the start`, async (t) => {
       const source = program('election.lead(work);', start);
-      await assertEnd(await terminated(t, source, BRIEF), ['ready', 'finished', 'false 1'], [0, null]);
+      await assertEnd(
+        await terminated(t, source, BRIEF),
+        ['ready', 'finished', 'false 1'],
+        [0, null],
+      );
     });
   }
 
@@ -337,7 +344,10 @@ describe("the application's listener", () => {
   });
 
   it('runs at once with handleSignals: false, and for SIGINT', async (t) => {
-    for (const [signal, handleSignals] of [['SIGTERM', false], ['SIGINT', true]]) {
+    for (const [signal, handleSignals] of [
+      ['SIGTERM', false],
+      ['SIGINT', true],
+    ]) {
       const source = program(`election.lead(stuck);
         process.on('${signal}', () => (say(election.isLeader()), process.exit(0)));`);
       const child = await terminated(t, source, { ...ALONE, handleSignals }, signal);
@@ -356,8 +366,11 @@ describe("the application's listener", () => {
   });
 
   it('that raises the signal again ends process 1 too, as that of Nest does', async (t) => {
-    const child = runAsProcess1(t, `process.once('SIGTERM', () => process.kill(1, 'SIGTERM'));
-      election.lead((it) => (process.kill(1, 'SIGTERM'), work(it)));`);
+    const child = runAsProcess1(
+      t,
+      `process.once('SIGTERM', () => process.kill(1, 'SIGTERM'));
+      election.lead((it) => (process.kill(1, 'SIGTERM'), work(it)));`,
+    );
     await assertEnd(child, ['ready', 'finished'], [143, null]);
   });
 

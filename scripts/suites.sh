@@ -360,7 +360,7 @@ suite_sanitize() {
     alone tsan/medium/postgres_operations
 }
 
-suite_tidy() { computes lint/tidy LINT_RELEASE= INTERREX_TESTS=all scripts/lint-new.sh clang-tidy; }
+suite_tidy() { computes lint/tidy LINT_PASSED= INTERREX_TESTS=all scripts/lint-new.sh clang-tidy; }
 
 # The macOS and Windows workflows' steps. They run several test files at a time, which fills the cores.
 suite_workflows() { heavy workflows "${limited[@]}" tests/ports/rehearse.sh && alone workflows; }

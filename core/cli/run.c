@@ -21,6 +21,9 @@
  * leadership to come back. */
 enum { LOOK_MS = 50, LOOK_UNHURRIED_MS = 500, REGAIN_TIMEOUTS = 3 };
 
+/* systemd signals the command together with this process, and the command may be the first to end. */
+enum { SIGNAL_GRACE_MS = 100 };
+
 /* ---- what happens ---------------------------------------------------------------------------- */
 
 static void tell(cli_runner *r, const char *what, const char *whom)
@@ -142,6 +145,14 @@ static void take_keeper(cli_runner *r)
 {
     irx__process_ended ended;
     int taken = r->keeper.fd < 0 ? 0 : irx__process_take(&r->keeper, &ended);
+    if (taken > 0 && r->tick.once.retry && ended.status != 0 && !ended.told) {
+        const int64_t until_ns = irx__clock_boot_ns() + SIGNAL_GRACE_MS * MILLISECOND_NS;
+        while (!r->leaving && irx__clock_boot_ns() < until_ns) {
+            irx__signals_wait((irx__signals_fd[]){{.fd = -1}, {.fd = -1}}, until_ns);
+            take_signals(r);
+        }
+        ended.told = r->leaving;
+    }
     if (taken > 0) {
         cli_run_ended(r, &ended);
     } else if (taken < 0) {

@@ -42,7 +42,7 @@ static bool wait_until_quiet(irx_election *e, const struct timespec *until)
 }
 
 typedef struct patience {
-    const irx_election *election;
+    irx_election *election;
     int64_t began_ns;
 } patience;
 
@@ -50,13 +50,17 @@ typedef struct patience {
 static int waits_on(void *argument)
 {
     const patience *p = argument;
-    const irx_election *e = p->election;
+    irx_election *e = p->election;
     const int64_t now_ns = irx__clock_boot_ns(), extra_ns = IRX__ANSWERED_LIMIT_MS * MILLISECOND_NS;
     const int64_t drain_ns =
         e->options.drain_limit_ns < DRAIN_MOST_NS ? e->options.drain_limit_ns : DRAIN_MOST_NS;
     const int64_t drain_end_ns = e->flow.drain_began_ns + drain_ns;
     const bool follows_drain = e->flow.drain_began_ns > 0 && p->began_ns < drain_end_ns + extra_ns;
-    return e->hub && now_ns - e->hub->answered_ns < IRX__RELEASE_LIMIT_MS * MILLISECOND_NS &&
+    /* Such a drain would have waited through a short outage to record its runs' ends. */
+    const bool has_ends = follows_drain && e->flow.drain_began_ns < p->began_ns &&
+                          irx__features_are_busy(e, IRX__WAIT_DRAIN);
+    return e->hub &&
+           (has_ends || now_ns - e->hub->answered_ns < IRX__RELEASE_LIMIT_MS * MILLISECOND_NS) &&
            now_ns < (follows_drain ? drain_end_ns : p->began_ns) + extra_ns;
 }
 

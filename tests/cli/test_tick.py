@@ -2,10 +2,12 @@
 
 import contextlib
 import json
+import os
 import pathlib
 import signal
 import subprocess
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -94,6 +96,15 @@ def test_a_killed_run_is_reported_and_repeated_with_retry(place, tmp_path, more,
     assert (second.returncode, second.stdout) == (0, output)
     third = place.ask("run", "--tick", "2", "true")
     assert 'job "x": tick 1 was interrupted: one stopped' in second.stderr + third.stderr
+
+
+def test_a_command_that_gets_the_signal_first_is_repeated(place, tmp_path):
+    with place.running("--tick", "1", "--retry", "sh", "-c", FOREVER) as first:
+        os.kill(pid_in(tmp_path / "pid"), signal.SIGTERM)
+        time.sleep(0.005)
+        first.terminate()
+        first.wait(LIMIT)
+    assert place.ask("run", "--tick", "1", "--retry", "echo", "again").stdout == "again\n"
 
 
 @pytest.mark.parametrize("line", [["--tick", "1"], ["-n", "--at-least", "60s"]])

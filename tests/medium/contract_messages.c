@@ -109,7 +109,8 @@ static void broadcast_reaches_every_seat(contract *c)
     peer_tell_all(s.sender, "to you all");
     for (size_t i = 0; i < 3; i++) {
         assert_true(peer_heard(all[i], 1, s.sender, "to you all"));
-        assert_true(peer_message_at(all[i], 1)->to_all);
+        const peer_message *got = peer_message_at(all[i], 1); /* or as a copy of its own */
+        assert_true(got->to_all || irx_id_equal(got->read.to, all[i]->session));
     }
     peer_run_ms(c->loop, QUIET_MS);
     for (size_t i = 0; i < 3; i++) {

@@ -4,6 +4,7 @@
 
 #include "cmocka_all.h"
 #include "handles.h"
+#include "temp.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,6 +23,7 @@ typedef struct network {
     unsigned lost;     /* of a hundred */
     unsigned doubled;  /* of a hundred */
     bool shuffled;
+    char dir[TEMP_PATH_MAX]; /* where the voters save their state; empty: nowhere */
     packet waiting[WAITING];
     int count;
     int settled;              /* the last */
@@ -47,7 +49,10 @@ static inline void begin(network *n)
     static const char *const urls[MEMBERS] = {"host:a,b,c?self=a", "host:a,b,c?self=b",
                                               "host:a,b,c?self=c", "host:a,b,c?self=d"};
     for (int i = 0; i < MEMBERS; i++) {
-        n->members[i] = join(urls[i]);
+        char url[2 * TEMP_PATH_MAX];
+        snprintf(url, sizeof url, "%s%s%s", urls[i], n->dir[0] && i < 3 ? "&dir=" : "",
+                 i < 3 ? n->dir : "");
+        n->members[i] = join(url);
     }
 }
 

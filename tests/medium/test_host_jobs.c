@@ -5,6 +5,7 @@ static void a_standby_with_a_due_job_preempts_a_leader_without_it(void **state)
 {
     (void)state;
     network n = {0};
+    temp_make(n.dir);
     begin(&n);
     const int worker = find_leader(&n) == 2 ? 1 : 2;
     const irx_once once = {.job = "export", .tick = 1};
@@ -26,6 +27,7 @@ static void a_standby_with_a_due_job_preempts_a_leader_without_it(void **state)
     irx_text_free(jobs);
     RUN_UNTIL(&n, strstr(n.said[worker], "run without a lock"));
     end(&n);
+    temp_remove(n.dir);
 }
 
 int main(void)

@@ -147,6 +147,8 @@ static void an_administrator_ends_all_sessions(void **state)
         irx_op op = peer_renew(s, &held, held.beat + 1 + (uint64_t)round);
         assert_int_equal(peer_do(s, &op).status, IRX_RESULT_OK);
         assert_true(s->log[s->results % PEER_LOG_MAX].record.presence_seen);
+        op = peer_op(s, IRX_OP_JOIN); /* a broadcast goes to those with a row */
+        assert_int_equal(peer_do(s, &op).status, IRX_RESULT_OK);
         peer_tell_all(s, "again");
         assert_true(peer_heard(s, (unsigned)round + 1, s, "again"));
         assert_true(await_said("1", "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'"));

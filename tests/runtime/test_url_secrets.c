@@ -237,6 +237,7 @@ static void an_escaped_url_keeps_its_host_however_often_it_is_masked(void **stat
          "GET /a?next=redis%3A%2F%2F***@h/1 failed"},
         {"\"redis:\\/\\/u:p@h\"", "\"redis:\\/\\/***@h\""},
         {"/a?next=https%3A%2F%2Fh%2Fb", "/a?next=https%3A%2F%2Fh%2Fb"},
+        {"https://hooks.example/catch/1234/b7x2kq/", "https://hooks.example/catch/1234/***/"},
         {"429 for https://hooks.example/T01/madeUpSecret0123456789ab.",
          "429 for https://hooks.example/T01/***."},
         {"HTTP://a-host-with-a-long-name.example/bot1:madeUpSecret0123456789/send",

@@ -164,6 +164,15 @@ static void nothing_is_made_up_for_a_new_or_changed_schedule(void **state)
     assert_non_null(strstr(w.report, "tick 600 was missed, as were any others up to 700"));
 }
 
+static void a_tick_that_a_schedule_has_moved_into_the_past_is_reported(void **state)
+{
+    (void)state;
+    assert_int_equal(outcome(0, (irx_once){.tick = 100, .next = 200, .schedule = "r"})->attempt, 1);
+    const irx_once moved = {.tick = 180, .next = 280, .schedule = "s", .mode = IRX_ONCE_ANNOUNCE};
+    assert_int_equal(outcome(0, moved)->attempt, 0);
+    assert_non_null(strstr(w.report, "tick 180 was missed"));
+}
+
 static void a_changed_schedule_makes_up_for_a_tick_that_the_former_one_missed(void **state)
 {
     (void)state;
@@ -276,6 +285,7 @@ int run_scripted_worlds(void)
         SCRIPT(a_page_that_504ac8a_filled_still_takes_ticks),
         SCRIPT(a_full_page_loses_its_steps_before_its_runners),
         SCRIPT(nothing_is_made_up_for_a_new_or_changed_schedule),
+        SCRIPT(a_tick_that_a_schedule_has_moved_into_the_past_is_reported),
         SCRIPT(a_changed_schedule_makes_up_for_a_tick_that_the_former_one_missed),
         SCRIPT(a_value_that_is_no_ledger_is_left_alone),
         SCRIPT(a_timeout_names_its_cause),

@@ -133,6 +133,7 @@ static void on_message(void *owner, irx_seat *seat, const void *bytes, size_t le
     }
     if (s) {
         note_message(s, false, bytes, length);
+        end_if_asked(p, PEER_MESSAGE);
     } else {
         p->strays++;
     }

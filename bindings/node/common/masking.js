@@ -17,13 +17,19 @@ const SECRET_PARAMETER =
 /** A webhook has its secret in the path. Python's clients name a path without its host. */
 const HTTP_PATH = /(https?:(?:\\?\/){2}[^\s/\\"?#]{0,300}|url: )((?:\\?\/[^\s/\\"'?#<>]*)+)/gi;
 const LONG_SEGMENT = /[^/\\]{20,}/g;
+/** Zapier's secret is short, and last. */
+const HOOK_SEGMENT = /[^/\\]{20,}|[^/\\]{4,}(?=[/\\]*$)/g;
+
+/** @param {string} _url @param {string} host @param {string} path */
+const maskedPath = (_url, host, path) =>
+  host + path.replace(/\/hook/i.test(host) ? HOOK_SEGMENT : LONG_SEGMENT, '***');
 
 /** A parameter or a part of a path may be a secret, or a URL with one. @param {string} text */
 function maskedParameters(text) {
   return text
     .replace(ESCAPED_LOGIN, '$1***$2')
     .replace(SECRET_PARAMETER, '$1***')
-    .replace(HTTP_PATH, (_, host, path) => host + path.replace(LONG_SEGMENT, '***'));
+    .replace(HTTP_PATH, maskedPath);
 }
 
 /** Hides the credentials of each URL. @param {string} text */

@@ -47,14 +47,16 @@ class Retirement {
     return this.#releaseLease !== null;
   }
 
-  begin() {
+  /** @param {boolean} waitsInFull - no listener of the application needs a share of the drain */
+  begin(waitsInFull) {
     if (this.#waited) return this.#waited;
     this.#releaseLease = this.#member.keepLease?.() ?? null;
     this.#member.standDown(true);
     const warn = () => this.#member.warn(new InterrexError(LIVES_ON, 'STATE'));
     this.#timer = setTimeout(warn, this.#drainLimitMs + LIVES_ON_MS).unref();
     const drained = this.#drained();
-    const waitMs = Math.min(WAIT_SHARE * this.#drainLimitMs, WAIT_MOST_MS);
+    const shareMs = Math.min(WAIT_SHARE * this.#drainLimitMs, WAIT_MOST_MS);
+    const waitMs = waitsInFull ? this.#drainLimitMs : shareMs;
     return (this.#waited = Promise.race([drained, sleep(waitMs, undefined, { ref: false })]));
   }
 

@@ -21,9 +21,9 @@ int irx__key_map_check(const irx__grouping *g, irx_error *error)
     const char *name = irx__view_of(g->election)->settings.name;
     return irx__error_set(
         error, IRX_EMISMATCH,
-        "\"%.64s\" has checkpoints for the keys of another list, of %zu partitions, so keys would "
-        "get the checkpoints of other keys. Keep that list, or delete them: interrex purge '%.64s' "
-        "'%.64s/*'. If you have migrated them, leave out the second name",
+        "\"%.64s\" has checkpoints for %zu partitions whose number, names or order differ, so keys "
+        "would get those of other keys. Keep the former list, or delete the checkpoints: interrex "
+        "purge --url URL --namespace NAMESPACE '%.64s' '%.64s/*'",
         name, stored.count, name, name);
 }
 

@@ -6,6 +6,8 @@
 #include "base/error.h"
 #include "base/sized.h"
 #include "os/clock.h"
+#include "os/termination.h"
+#include "runtime/fork.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -312,6 +314,22 @@ bool irx__locks_serve_drain(irx_election *e)
            (atomic_load(&irx__view_of(e)->work) > 0 || irx_election_has_running_jobs(e));
 }
 
+/* A signal stops all elections at once, and the work of one may take its locks from another. Not for the loop thread. */
+static bool process_drains(void)
+{
+    if (!irx__termination_has_begun()) {
+        return false;
+    }
+    irx__runtime *runtime = &irx__runtime_state;
+    pthread_mutex_lock(&runtime->lock);
+    irx_election *e = runtime->handles;
+    while (e && !irx__locks_serve_drain(e)) {
+        e = irx__view_of(e)->next_handle;
+    }
+    pthread_mutex_unlock(&runtime->lock);
+    return e;
+}
+
 static int request(irx_election *e, const irx_lock_request *asked, bool is_query, irx_lock *tickets,
                    irx_error *error)
 {
@@ -322,7 +340,8 @@ static int request(irx_election *e, const irx_lock_request *asked, bool is_query
     const uint64_t first = irx__election_take_tickets(e, 2);
     *tickets = (irx_lock){first, first + 1};
     irx__election_unlock(e);
-    if (!is_wanted && !irx__locks_serve_drain(e)) {
+    const bool is_foreign = !is_wanted && !irx__locks_serve_drain(e);
+    if (is_foreign && !process_drains()) {
         return irx__error_set(error, IRX_ESTOPPED, "the election is stopped: start it first");
     }
     irx__event_slot *taken = irx__event_new(IRX_SETTLED, NULL, 0);
@@ -342,6 +361,7 @@ static int request(irx_election *e, const irx_lock_request *asked, bool is_query
             lock->ended = ended;
             lock->is_job = asked->is_job != 0;
             lock->is_of_drain = !is_wanted;
+            lock->is_of_other_drain = is_foreign;
             lock->lease = irx__lock_lease(e, options);
         }
         if (lock && options.wait_ms >= 0 && options.wait_ms < INT64_MAX / 4000000) {

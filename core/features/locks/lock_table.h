@@ -29,12 +29,13 @@ struct irx__lock {
     int64_t revoked_until_ns; /* when it is released without the application; 0: not revoked */
     bool is_lost;
     bool is_unlocked;
-    bool is_of_drain; /* it was asked for after a stop */
-    bool is_cut;      /* a stop has ended its wait */
-    bool is_job;      /* a job's, or for a run that the ledger does not record */
-    bool is_guest;    /* granted under the job's request before it */
-    bool is_counted;  /* toward IRX_LOCKS_MAX */
-    uint64_t run;     /* see irx_lock_request */
+    bool is_of_drain;       /* it was asked for after a stop */
+    bool is_of_other_drain; /* while only another election of the process still had work */
+    bool is_cut;            /* a stop has ended its wait */
+    bool is_job;            /* a job's, or for a run that the ledger does not record */
+    bool is_guest;          /* granted under the job's request before it */
+    bool is_counted;        /* toward IRX_LOCKS_MAX */
+    uint64_t run;           /* see irx_lock_request */
     void *cookie;
     irx__lock_state state; /* a job's, as last noted */
     bool is_changed;

@@ -24,7 +24,8 @@ static bool is_hurried(const irx_medium *medium)
     size_t count = 0, bytes = 0;
     for (const irx__pg_task *task = medium->waiting.first; task; task = task->next) {
         bytes += task->op.length;
-        if (++count > LINE_MAX_TASKS || count > medium->readings_max ||
+        count++;
+        if (count > LINE_MAX_TASKS || count > medium->readings_max ||
             bytes > IRX_PG_VALUES_BYTES_MAX) {
             return false;
         }

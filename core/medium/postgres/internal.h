@@ -97,6 +97,7 @@ struct irx_medium {
     bool asked_crowd;    /* they are JOINs or LEAVEs of one election, in one statement */
     size_t readings_max; /* whose rows may come in one answer: fewer after one that was too large */
     bool waited;         /* the last statement may have waited for a row */
+    bool was_last_write; /* it went ahead for a member that is stopping, so renewals are next */
     int64_t no_wait_until_ns; /* somebody keeps rows: renewals do not wait for them before that */
     uint64_t answers;         /* of the connection for commands, ever: it moves on */
     int64_t asked_ns;         /* when the last statement left */

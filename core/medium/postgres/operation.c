@@ -361,7 +361,9 @@ void irx__pg_send(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
     const bool is_private = irx_id_none(to) &&
                             irx_message_decode(bytes, length, &message) == IRX_DECODED &&
                             message.kind == IRX_MESSAGE_DATA;
+    const irx_audience audience = is_private ? message.audience : 0;
     if (is_private) {
+        message.audience = IRX_TO_MEMBER;
         message.to = message.from; /* send_all.sql puts each receiver in its place */
         length = irx_message_encode(&message, addressed, sizeof addressed);
         bytes = addressed;
@@ -374,7 +376,7 @@ void irx__pg_send(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
     task->is_send = true;
     task->refused = refused;
     task->everybody = irx_id_none(to);
-    task->audience = is_private ? message.audience : 0;
+    task->audience = audience;
     task->process = process;
     task->ticket = ticket;
     if (task->everybody) {

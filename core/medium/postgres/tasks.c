@@ -153,6 +153,12 @@ static bool is_renewal(const irx__pg_task *task)
     return !task->is_send && !task->alone && task->op.kind == IRX_OP_RENEW;
 }
 
+/* A run whose end is not recorded before its process exits is repeated. */
+static bool is_last_write(const irx__pg_task *task)
+{
+    return task->hurries && !task->is_send && !task->alone && task->op.kind == IRX_OP_PUBLISH;
+}
+
 static bool never_waits(const irx__pg_task *task)
 {
     return !is_applications(task) && !task->alone && irx__pg_takes_many(task->op.kind);
@@ -178,7 +184,9 @@ static irx__pg_task *find_first(irx_medium *medium, bool (*is_meant)(const irx__
  * the time that the others' leases have. */
 static irx__pg_task *find_urgent(irx_medium *medium)
 {
-    irx__pg_task *next = find_first(medium, is_renewal);
+    irx__pg_task *next = medium->was_last_write ? NULL : find_first(medium, is_last_write);
+    medium->was_last_write = next;
+    next = next ? next : find_first(medium, is_renewal);
     if (!next && medium->waited) {
         next = find_first(medium, never_waits);
     }

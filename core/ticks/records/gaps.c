@@ -74,7 +74,7 @@ void irx__gaps_before(const irx__occurrence *due, bool gives_up, const irx__tick
 {
     const int64_t step = due->next > due->tick ? due->next - due->tick : IRX_TICK_MAX;
     const irx__pause *pause = &record->pause;
-    irx__gap before = {.first = record->next, .end = due->tick + gives_up};
+    irx__gap before = {.first = irx__tick_promised(due, record), .end = due->tick + gives_up};
     irx__gap after = {.first = before.end, .end = before.end};
     const int64_t paused_from = before.first > pause->from_ms ? before.first : pause->from_ms;
     if (paused_from < before.end && irx__pause_spans(record, paused_from)) {

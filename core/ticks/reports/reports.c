@@ -95,6 +95,7 @@ void irx__report_before_write(irx__ticks *ticks, irx__job *job, const irx__occur
 {
     const irx__tick_record *record = &job->record;
     const int64_t last_missed = due->tick - (gives_up ? 0 : 1);
+    const int64_t promised = irx__tick_promised(due, record);
     char text[IRX__TICK_TEXT_SIZE], what[IRX_ERROR_TEXT_MAX];
     if (!irx__tick_continues(due, record)) {
         return;
@@ -102,18 +103,18 @@ void irx__report_before_write(irx__ticks *ticks, irx__job *job, const irx__occur
     if (irx__tick_is_ahead(due, record, ticks->facts.wall_ms)) {
         report(ticks, job, record->is_brief ? record->next : record->tick,
                "is recorded, but lies in the future and is ignored: check the instances' clocks");
-    } else if (record->next == 0 || record->next > last_missed - due->window) {
+    } else if (promised == 0 || promised > last_missed - due->window) {
         return;
-    } else if (irx__pause_spans(record, record->next)) {
+    } else if (irx__pause_spans(record, promised)) {
         report_after_pause(ticks, job, due, gives_up);
     } else {
         const bool is_paused =
-            record->pause.from_ms > record->next && record->pause.from_ms <= due->tick;
+            record->pause.from_ms > promised && record->pause.from_ms <= due->tick;
         snprintf(what, sizeof what, "was missed, as were any others %s %s: %s",
                  gives_up && !is_paused ? "up to" : "before",
                  irx__tick_text(is_paused ? record->pause.from_ms : due->tick, text),
                  why_missed(ticks, due, record));
-        report(ticks, job, record->next, what);
+        report(ticks, job, promised, what);
         if (is_paused) {
             report_after_pause(ticks, job, due, gives_up);
         }

@@ -23,16 +23,20 @@ export function refuseSecondTimer(method: DecoratedMethod, where: string): void 
 }
 
 /** Why a `@LeaderOnly` method cannot have its timer, and what to write instead. `name` is that of the job. */
-export function timerProblems(method: DecoratedMethod, name: string): string[] {
-  const options = `{ name: ${shown(name)}, retry: false }`;
+export function timerProblems(method: DecoratedMethod, name: string, election?: string): string[] {
+  const options = (...more: string[]) => {
+    const of = election ? [`election: ${shown(election)}`] : [];
+    return `{ ${[`name: ${shown(name)}`, ...of, ...more, 'retry: false'].join(', ')} }`;
+  };
   const rest =
     'Write retry: true if the work is safe to repeat. On a backend without a job ledger, use @LeaderPoll or another backend';
   const problems = [];
-  const cron = method.optionsOf<{ cronTime: unknown }>(CRON_OPTIONS);
+  const cron = method.optionsOf<{ cronTime: unknown; timeZone?: string }>(CRON_OPTIONS);
   if (cron) {
     const time = typeof cron.cronTime === 'string' ? shown(cron.cronTime) : 'time';
+    const zone = `timeZone: ${shown(cron.timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone)}`;
     problems.push(
-      `it also has @Cron, so a deploy or a failover would lose ticks. Replace both with @LeaderCron(${time}, ${options}), ` +
+      `it also has @Cron, so a deploy or a failover would lose ticks. Replace both with @LeaderCron(${time}, ${options(zone)}), ` +
         `and keep its other options. ${rest}`,
     );
   }
@@ -46,7 +50,7 @@ export function timerProblems(method: DecoratedMethod, name: string): string[] {
   if (periodMs > POLL_MAX_MS) {
     problems.push(
       'it also has @Interval, which counts from the start of each instance, so a deploy or a failover would repeat or delay ' +
-        `a run. Replace both with @LeaderInterval(${periodMs}, ${options}). ${rest}`,
+        `a run. Replace both with @LeaderInterval(${periodMs}, ${options()}). ${rest}`,
     );
   }
   return problems;

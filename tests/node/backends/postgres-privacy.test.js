@@ -35,11 +35,11 @@ describe('a role without privileges', () => {
     // It can compute this name from the election's.
     await stranger.query(/LISTEN "interrex:\d+:\w+"/.exec(sent)[0]);
     const processes = await server.say(
-      "SELECT split_part(value, ' ', 2) FROM interrex_ledger, jsonb_each_text(members)",
+      "SELECT split_part(m.value, ' ', 2) FROM interrex_ledger, jsonb_each_text(members) m",
     );
 
     const heard = [];
-    for (const member of [leader, standby]) member.on('message', ({ value }) => heard.push(value));
+    for (const member of [leader, standby]) member.on('message', ({ data }) => heard.push(data));
     leader.handle('echo', (payload) => payload);
     await leader.send('all', 'secret 1');
     await leader.send('followers', 'secret 2');

@@ -28,6 +28,12 @@ const HEAD = `
     await sleep(100);
     say('finished');
   };
+  // A run that has looked at its drain would count as interrupted.
+  const job = (election) => async () => {
+    say('ready');
+    while (election.role !== 'draining') await sleep(10);
+    say('finished');
+  };
   const stuck = async ({ draining }) => {
     say('ready');
     await once(draining, 'abort');
@@ -65,10 +71,21 @@ function runAsProcess1(t, body) {
 onMedium('redis', (place) => {
   const options = () => ({ ...PATIENT, name: freshName(), url: place.url });
 
+  it('a job takes its locks from another election during the drain', async (t) => {
+    const body = `const other = new Election({ ...settings, name: 'locks', candidate: false });
+      await other.start();
+      election.runOnce('job', 1, async () => {
+        await job(election)();
+        await sleep(200);
+        await other.withLock('key', () => say('locked'));
+      });`;
+    await assertEnd(await terminated(t, program(body), options()), ['ready', 'finished', 'locked']);
+  });
+
   for (const [kind, body] of Object.entries({
     'lead()': 'later(election.lead(work));',
     'tryLead()': 'await election.whenLeader(); later(election.tryLead(work));',
-    'runOnce()': `later(election.runOnce('job', Date.now(), (run) => work(run.leadership)));`,
+    'runOnce()': `later(election.runOnce('job', Date.now(), job(election)));`,
   })) {
     it(`the function of ${kind} finishes, and a standby takes over`, async (t) => {
       const settings = options();
@@ -290,7 +307,7 @@ describe("the application's listener", () => {
 
   for (const [kind, body] of Object.entries({
     'a loop': 'election.lead(work);',
-    'a job': `election.runOnce('job', 1, (run) => work(run.leadership));`,
+    'a job': `election.runOnce('job', 1, job(election));`,
     'a partition': `const group = new Partitions({ ...settings, name: 'group', partitions: 1 });
       await group.start(), group.run((_, leadership) => work(leadership));`,
   })) {
@@ -299,6 +316,20 @@ describe("the application's listener", () => {
       await assertEnd(child, ['ready', 'finished', 'heard'], [0, null]);
     });
   }
+
+  it('can still publish the checkpoint of a partition', async (t) => {
+    const body = `const group = new Partitions({ ...settings, name: 'group', partitions: 1 });
+      process.on('SIGTERM', async () => (await group.election(0).publish(7), process.exit()));
+      await group.start(), group.run((_, leadership) => work(leadership));`;
+    await assertEnd(await terminated(t, program(body)), ['ready', 'finished'], [0, null]);
+  });
+
+  it('does not keep a SIGINT from ending the process', async (t) => {
+    const child = await terminated(t, program(`${EXITS} election.lead(stuck);`));
+    await child.line('draining');
+    child.kill('SIGINT');
+    await assertEnd(child, ['ready', 'draining'], [null, 'SIGINT']);
+  });
 
   it('runs before work is aborted that waits for it', async (t) => {
     const source = program(`election.lead(async (leadership) => {

@@ -26,6 +26,7 @@ describe('a run that returns during a drain', () => {
     'got false from isLeader()': [true, ({ leader }) => leader.isLeader()],
     'was skipped by tryLead()': [true, ({ leader }) => leader.tryLead(() => {})],
     'has only used its token': [false, ({ run }) => run.leadership.token],
+    'has used a lock': [false, ({ leader }) => leader.withLock('key', () => {})],
     'has logged its leadership': [false, ({ run }) => JSON.stringify(run.leadership)],
   })) {
     it(`and ${what} is ${repeats ? 'repeated' : 'done'}`, async (t) => {

@@ -71,7 +71,7 @@ for (const kind of ['redis', 'postgres']) {
       const fast = await holder.lock('fast', { takeover: 'fast' });
       proxy.restore();
       await until(() => fast.signal.aborted, 'it is lost');
-      await fast.release();
+      await assert.rejects(fast.release(), { code: 'LOST' });
       const other = await started(t, options);
       assert.deepEqual(await other.withLock('fast', () => 1, { wait: 20_000 }), { value: 1 });
       assert.equal(await other.lock('steady'), null);

@@ -298,7 +298,7 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
       await sleep(300);
       const other = await started(t, options);
       assert.deepEqual(await other.withLock('key', () => 1, { wait: LIMIT_MS }), { value: 1 });
-      await lock.release();
+      await assert.rejects(lock.release(), { code: 'LOST' });
     });
 
     it('a try fails in an outage, although the timeout outlasts the test', async (t) => {

@@ -138,7 +138,8 @@ for (const [kind, start, inspect] of KINDS) {
         await until(() => locks.get(lost).every(({ signal }) => signal.aborted), 'all are aborted');
         await untilRows(kept, 4);
         assert.ok(locks.get(kept).every((lock) => lock.check()));
-        await Promise.all([...locks.values()].flat().map((lock) => lock.release()));
+        for (const lock of locks.get(lost)) await assert.rejects(lock.release(), { code: 'LOST' });
+        await Promise.all(locks.get(kept).map((lock) => lock.release()));
         await untilDeleted(kept);
       });
     }

@@ -112,7 +112,7 @@ for (const [kind, start] of Object.entries(STORES)) {
       const calls = [caller.withLock('key', enter)];
       if (kind === 'redis') calls.push(caller.withLock('elected', enter, { takeover: 'fast' }));
       for (const result of await Promise.all(calls)) assert.deepEqual(result.value, [false, true]);
-      await lock.release();
+      await assert.rejects(lock.release(), { code: 'LOST' });
     });
 
     if (kind !== 'etcd')
@@ -150,7 +150,7 @@ for (const [kind, start] of Object.entries(STORES)) {
       assert.doesNotMatch(inspect(lost), /private/);
       assert.equal(thrown, own);
       await until(() => lock.signal.aborted, 'it is lost');
-      assert.equal(await lock.release(), undefined);
+      await assert.rejects(lock.release(), { code: 'LOST' });
 
       await sleep(200);
       const again = { signal: AbortSignal.timeout(LIMIT_MS) };

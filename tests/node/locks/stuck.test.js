@@ -70,7 +70,7 @@ it('--release aborts the signal, and then frees the key of work that ignores it'
   const next = await election.lock('key', { wait: LIMIT_MS });
   assert.deepEqual([stuck.signal.aborted, stuck.check()], [true, false]);
   await releasing;
-  await stuck.release();
+  await assert.rejects(stuck.release(), { code: 'LOST' });
   assert.ok(next.check() && next.term > stuck.term);
   await next.release();
 });

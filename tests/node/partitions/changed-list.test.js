@@ -35,11 +35,11 @@ onMedia(['redis', 'postgres'], (place) => {
     const { code, message } = await changed.start().catch((error) => error);
     assert.equal(code, 'MISMATCH');
     await changed.stop();
-    const [, ...names] = /interrex purge '(.+?)' '(.+?)'/.exec(message);
+    const [, ...names] = /interrex purge .* '(.+?)' '(.+?)'/.exec(message);
     await promisify(execFile)(COMMAND, ['purge', '--url', place.url, ...names]);
     const group = await joined(t, { ...options, partitions: 5 });
     await spread([group], [5]);
-    assert.ok(group.owned().every((it) => group.election(it).value === undefined));
+    for (const it of group.owned()) assert.equal(group.election(it).value, null);
   });
 
   it('is allowed without keys, and without checkpoints', async (t) => {

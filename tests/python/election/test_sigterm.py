@@ -34,6 +34,14 @@ async def task(leadership):
     await leadership.draining.wait()
     await asyncio.sleep(0.1)
     print("finished")
+def job(_):  # a run that has looked at its drain would count as interrupted
+    print("ready")
+    while election.role != "draining": time.sleep(0.01)
+    print("finished")
+async def job_task(election):
+    print("ready")
+    while election.role != "draining": await asyncio.sleep(0.01)
+    print("finished")
 def stuck(leadership):
     print("ready")
     leadership.draining.wait()
@@ -87,14 +95,14 @@ def last_words(program, status=KILLED):
     [
         (THREADS, "election.run(work)"),
         (THREADS, "with election.lead() as it: work(it)"),
-        (THREADS, "election.run_once('job', 1, lambda run: work(run.leadership))"),
+        (THREADS, "election.run_once('job', 1, job)"),
         (
             THREADS,
             "while True: election.leader_only()(lambda: work(current().leadership))()",
         ),
         (TASKS, "await election.run(task)"),
         (TASKS, "async with election.lead() as it: await task(it)"),
-        (TASKS, "await election.run_once('job', 1, lambda run: task(run.leadership))"),
+        (TASKS, "await election.run_once('job', 1, lambda _: job_task(election))"),
     ],
     ids=["run", "lead", "run_once", "leader_only", "aio run", "aio lead", "aio run_once"],
 )

@@ -452,7 +452,7 @@ def test_a_run_that_a_deploy_has_moved_into_the_past_is_reported(member, jitter)
     old.election.stop()
     new.scheduler.add_job(nothing, **every_8_s(5))
     new.runs()
-    assert new.records()["apscheduler:report"].misses["count"] == 1
+    assert new.records()["apscheduler:report"].misses == 1
 
 
 def test_a_test_election_decides_whether_jobs_run(member):

@@ -66,8 +66,9 @@ def test_a_failure_just_before_a_drain_is_an_interruption(is_repeated, after, re
 
 def test_a_failure_after_the_signal_to_a_server_is_an_interruption(programs):
     code = """
-        import signal
+        import logging, signal
         from interrex import Election
+        logging.disable()
         signal.signal(signal.SIGTERM, lambda *_: None)  # it would stop the election later
         def job(run):
             if run.attempt == 1:

@@ -20,13 +20,13 @@ OPTIONS = pytest.mark.parametrize(
 
 
 @pytest.fixture
-def create(kind, name):
+def create(kind, name, tmp_path):
     def member(real, double):
         if kind == "a test election":
             return double()
         if kind == "an election":
             return real(name, url="memory:", **LASTING)
-        return real(name, url="host:a?self=a", transport=lambda *_: None)
+        return real(name, url=f"host:a?self=a&dir={tmp_path}", transport=lambda *_: None)
 
     return member
 

@@ -166,7 +166,7 @@ def test_a_run_that_outlasts_its_leadership(leader, standby, pool, retry, caplog
 def test_stop_inside_a_run_lets_it_finish(name):
     def work(run):
         first.stop()
-        assert run.leadership.draining.wait(LIMIT)
+        eventually(lambda: first.role == "draining")
         return run.leadership.check()
 
     with Election(name, url="memory:", drain_limit=3600, **LASTING) as first:

@@ -59,7 +59,7 @@ static char *print_held(const cli_observer *observers, const char *owner)
         }
         const irx__lock_note note = irx__lock_note_read(lock, holder);
         const bool lives = irx__view_of(lock)->class->kernel || irx__state_sees_life(lock);
-        if (!lives || note.since_ms == 0) {
+        if (!lives || note.since_ms == 0 || note.is_implied) {
             uint64_t ticket; /* by itself, an observer may read only once in a lease */
             (void)irx_election_refresh_members(lock, &ticket);
         }

@@ -1,5 +1,5 @@
 /* Continues a lock that was taken without an engine, as if this member's own claim had just been
- * confirmed. Its lease must still count from the sending of the request that took it. */
+ * confirmed. Its lease must still count from the sending of the request that took or last renewed it. */
 #include "engine/engine.h"
 
 void irx__engine_adopt(irx_engine *e, irx__grant grant)
@@ -22,7 +22,7 @@ void irx__adopt_grant(irx_engine *e)
         .incarnation = grant.session,
         .term = grant.term,
         .session = grant.session,
-        .beat = (uint64_t)(grant.wall_ns / IRX__MILLISECOND_NS),
+        .beat = (uint64_t)grant.beat,
         .hold_ns = irx__own_hold(e),
         .epoch = grant.epoch,
     };

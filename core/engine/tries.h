@@ -20,7 +20,8 @@ typedef struct irx__grant {
     irx_id epoch;
     uint64_t term;
     int64_t sent_ns;
-    int64_t wall_ns; /* at sent_ns; the beat is this in milliseconds */
+    int64_t wall_ns; /* at sent_ns */
+    int64_t beat;    /* the latest that was sent, even if it got no answer */
 } irx__grant;
 
 /* At its next start, a stopped contender continues as the holder of this lock. */

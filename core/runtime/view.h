@@ -122,7 +122,7 @@ typedef struct irx__last_op {
     bool closing;             /* no draining any more */                                           \
     irx_id epoch;             /* the store's, as last heard */                                     \
     irx_id holder;            /* the session of the record last received */                        \
-    uint64_t beat;            /* of the record last received */                                    \
+    _Atomic uint64_t beat;    /* of the record last received */                                    \
     irx__row_check row_check; /* only of the application's election */                             \
     irx__lineage lineage;                                                                          \
     irx__obstacles obstacles; /* only of a child */                                                \

@@ -29,6 +29,7 @@ int run_recovery_worlds(void);
 int run_scripted_worlds(void);
 int run_lock_worlds(void);
 int run_direct_lock_worlds(void);
+int run_lock_renewal_worlds(void);
 int run_lock_event_worlds(void);
 int run_lost_lock_worlds(void);
 int run_seeded_worlds(void);

@@ -106,12 +106,27 @@ static irx__item_status set_free(stored_lock *lock, const irx__lock_batch *batch
                                                                           : IRX__ITEM_DONE;
 }
 
+static irx__item_status renew(stored_lock *lock, const irx__lock_batch *batch, int64_t now_ms)
+{
+    irx_record *record = &lock->ledger.record;
+    if (!irx_id_equal(record->session, batch->items->session) ||
+        !irx_id_equal(record->epoch, batch->epoch) || record->beat >= (uint64_t)batch->wall_ms) {
+        return IRX__ITEM_FAILED;
+    }
+    record->beat = (uint64_t)batch->wall_ms;
+    lock->ledger.renewed_ms = now_ms;
+    return lock->table.count > 0 ? IRX__ITEM_CONTENDED : IRX__ITEM_DONE;
+}
+
 irx__item_status apply_direct(stored_lock *lock, const irx__lock_batch *batch)
 {
     const int64_t now_ms = EPOCH_MS + w.now_ms + lock->skew_ms;
     lock->operations++;
     if (batch->epoch.lo != lock->restarts) {
         return IRX__ITEM_EPOCH;
+    }
+    if (batch->op == IRX__OP_RENEW) {
+        return renew(lock, batch, now_ms);
     }
     return (batch->op == IRX__OP_TAKE ? take : set_free)(lock, batch, now_ms);
 }

@@ -352,8 +352,11 @@ int run_lock_worlds(void)
         cmocka_unit_test_teardown(no_fault_and_no_wall_clock_gives_a_key_two_holders, end_world),
     };
     has_plain_store = true;
-    const int failed = cmocka_run_group_tests(tests, NULL, NULL) + run_lock_event_worlds();
+    int failed = cmocka_run_group_tests(tests, NULL, NULL) + run_lock_event_worlds();
     has_plain_store = false;
+    are_locks_of_jobs = true;
+    failed += cmocka_run_group_tests(tests, NULL, NULL) + run_lock_renewal_worlds();
+    are_locks_of_jobs = false;
     return failed + cmocka_run_group_tests(tests, NULL, NULL) + run_lock_event_worlds() +
            run_direct_lock_worlds();
 }

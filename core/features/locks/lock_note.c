@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/written.h"
 #include "runtime/state.h"
+#include "runtime/view.h"
 #include "ticks/ticks.h"
 
 #include <inttypes.h>
@@ -35,6 +36,12 @@ irx__lock_note irx__lock_note_read(irx_election *e, irx_id holder)
     irx__lock_note note = {0};
     irx_member_info *row;
     if (irx_election_member(e, holder, &row) != 0) {
+        irx_status status;
+        irx_election_status(e, &status);
+        note.is_implied = irx__view_of(e)->class->submit_locks &&
+                          irx_id_equal(status.leader.session, holder) &&
+                          status.leader.term < SINCE_MOST_MS;
+        note.since_ms = note.is_implied ? (int64_t)status.leader.term : 0;
         return note;
     }
     yyjson_doc *document = yyjson_read(row->meta, row->meta_length, 0);

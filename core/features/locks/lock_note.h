@@ -12,6 +12,7 @@
 typedef struct irx__lock_note {
     int64_t since_ms; /* Unix time, by the holder's clock */
     bool is_for_job;
+    bool is_implied; /* the holder has no row, so its term stands for the time */
     char key[IRX_JOB_NAME_MAX + 1];
 } irx__lock_note;
 

@@ -56,6 +56,8 @@ static irx__lock_key *get_key(irx__locks *locks, const char *text, bool is_query
     if (key) {
         key->locks = locks;
         key->is_query = is_query;
+        const char *hash = strrchr(name, '~');
+        key->is_hashed = hash && !strchr(hash, '.');
         memcpy(key->name, name, strlen(name) + 1);
         memcpy(key->text, text, strlen(text) + 1);
         IRX__QUEUE_APPEND(&locks->keys, key);

@@ -49,6 +49,7 @@ struct irx__lock_key {
     bool is_due;
     int64_t first_read_ns; /* of a query; 0: it has no answer yet */
     int64_t read_at_ns;    /* when a query reads again */
+    bool is_hashed;        /* in its name */
     bool is_query;         /* its one request only asks who holds it; it is not found by name */
     irx__locks *locks;
     IRX__QUEUE(irx__lock) requests;
@@ -120,6 +121,12 @@ bool irx__lock_is_refusal(int code);
 static inline bool irx__lock_key_is_at_rest(const irx__lock_key *key)
 {
     return key->direct.state == IRX__DIRECT_IDLE && irx__election_is_at_rest(key->election);
+}
+
+/* A row serves to revoke a lock, which a job's never is, and to show a key that the name has as a hash. */
+static inline bool irx__lock_key_needs_no_row(const irx__lock_key *key)
+{
+    return key->requests.first && key->requests.first->ticket == 0 && !key->is_hashed;
 }
 
 /* lock_election.c, on the loop thread. */

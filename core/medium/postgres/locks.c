@@ -54,6 +54,12 @@ static void add_values(irx__pg_text *to, const irx_medium *medium, const irx__pg
         }
         return;
     }
+    if (batch->op == IRX__OP_RENEW) {
+        add_number(to, batch->wall_ms);
+        add_array(to, medium, batch, NAME);
+        add_array(to, medium, batch, SESSION);
+        return;
+    }
     add_number(to, batch->hold_ns);
     add_number(to, batch->expired_by_ms);
     add_number(to, batch->clock_age_ms);
@@ -150,7 +156,9 @@ static irx__span cell_of(const irx__pg_rows *rows, int row, int column)
 static irx__item_status read_item(const irx__pg_rows *rows, int row, irx__lock_op op,
                                   irx__lock_item *item)
 {
-    const uint64_t most = op == IRX__OP_TAKE ? IRX__ITEM_CONTENDED : IRX__ITEM_EARLY;
+    const uint64_t most = op == IRX__OP_RENEW  ? IRX__ITEM_FAILED
+                          : op == IRX__OP_TAKE ? IRX__ITEM_CONTENDED
+                                               : IRX__ITEM_EARLY;
     uint64_t status;
     if (!irx__read_exact_number(cell_of(rows, row, COLUMN_STATUS), most, &status)) {
         return IRX__ITEM_UNKNOWN;

@@ -47,6 +47,7 @@ static const char *const sources[IRX_PG_STATEMENTS] = {
     [IRX_PG_LOCKS] = irx__sql_lock_take,
     irx__sql_lock_free,
     irx__sql_lock_sweep,
+    irx__sql_lock_renew,
     [IRX_PG_LOCK_TAKEN] = irx__sql_lock_taken,
 };
 

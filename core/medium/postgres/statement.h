@@ -3,6 +3,7 @@
 #define IRX_POSTGRES_STATEMENT_H
 
 #include "interrex_engine.h"
+#include "ledger/lock_batch.h"
 
 /* One for each kind of operation, in its order, and then those of the medium's own. */
 enum {
@@ -18,7 +19,7 @@ enum {
     IRX_PG_SIGHTING,               /* when the epoch was first seen */
     IRX_PG_SEND_ALL,               /* an application's message to all members */
     IRX_PG_LOCKS,                  /* one for each irx__lock_op */
-    IRX_PG_LOCK_TAKEN = IRX_PG_LOCKS + 3,
+    IRX_PG_LOCK_TAKEN = IRX_PG_LOCKS + IRX__LOCK_OPS,
     IRX_PG_STATEMENTS
 };
 

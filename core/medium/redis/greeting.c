@@ -31,6 +31,7 @@ static const char *const scripts[IRX_REDIS_SCRIPTS] = {
     [IRX_REDIS_LOCKS] = irx__lua_lock_take,
     irx__lua_lock_free,
     irx__lua_lock_sweep,
+    irx__lua_lock_renew,
 };
 
 static void fail(irx_medium *medium, irx_channel channel, int code, const char *what)

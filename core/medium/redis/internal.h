@@ -2,6 +2,7 @@
 #ifndef IRX_REDIS_INTERNAL_H
 #define IRX_REDIS_INTERNAL_H
 
+#include "ledger/lock_batch.h"
 #include "medium/medium.h"
 #include "medium/redis/connection.h"
 #include "medium/redis/error.h"
@@ -19,7 +20,11 @@ enum {
 };
 
 /* One for each kind of operation, in its order, the watch's, and one for each irx__lock_op. */
-enum { IRX_REDIS_GONE = IRX_OP_KINDS, IRX_REDIS_LOCKS, IRX_REDIS_SCRIPTS = IRX_REDIS_LOCKS + 3 };
+enum {
+    IRX_REDIS_GONE = IRX_OP_KINDS,
+    IRX_REDIS_LOCKS,
+    IRX_REDIS_SCRIPTS = IRX_REDIS_LOCKS + IRX__LOCK_OPS
+};
 
 /* Redis serves nobody else during a script: this many take it about a millisecond. */
 enum { IRX_REDIS_BATCH_MAX = 100 };

@@ -25,10 +25,11 @@ look for signals.
 from __future__ import annotations
 
 import contextlib
+import itertools
 import math
 import threading
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, TypeVar
 
 from interrex._common import greenlets
@@ -50,6 +51,13 @@ T = TypeVar("T")
 
 _LOOK_UP_S = 0.1
 _SERVED_LOOK_UP_S = 1.0  # a group may have a sleeping thread for each of many partitions
+_RESTING_LOOK_UP_S = 600.0
+
+
+def _release(sleepers: Iterable[threading.Lock]) -> None:
+    for sleeper in list(sleepers):
+        if sleeper.locked():
+            sleeper.release()
 
 
 def _look_up_after(left: float | None, most: float = _LOOK_UP_S) -> float:
@@ -84,6 +92,7 @@ class Threads:
         self.lock = threading.RLock()  # a signal handler may come while its thread has it
         self._amid: set[int] = set()  # threads inside of `amidst`
         self._sleepers: set[threading.Lock] = set()  # each is held until its thread may wake
+        self._resting: dict[threading.Lock, None] = {}  # likewise, in `rest_until`
         self._pumping = False  # somebody is taking events from the core
         self._sequence = 0  # of events applied
         self._events: greenlets.Descriptor | None = None  # a drain may close the core's own
@@ -110,6 +119,38 @@ class Threads:
             if process.Exit.begun:
                 _halt_if_daemon()  # the election is closed
             raise
+
+    def rest_until(self, look: Callable[[], T], timeout: float | None = None) -> T:
+        """As `until`, for what only an event or `wake` can bring about.
+
+        There may be hundreds of such threads, so one of them waits as usual, and the others do not
+        look up while it does.
+        """
+        deadline, sleeper = math.inf if timeout is None else now() + timeout, threading.Lock()
+        sleeper.acquire()
+        try:
+            while True:
+                seen, found, left = self._sequence, look(), deadline - now()
+                if found or left <= 0.0:
+                    return found
+                with self.lock:
+                    self._resting[sleeper] = None
+                    is_first = next(iter(self._resting)) is sleeper
+                    if not is_first and seen != self._sequence:
+                        continue
+                if is_first:
+                    return self.until(look, None if timeout is None else left)
+                sleeper.acquire(timeout=_look_up_after(left, _RESTING_LOOK_UP_S))
+        except InterrexError:
+            if process.Exit.begun:
+                _halt_if_daemon()  # the election is closed
+            raise
+        finally:
+            with self.lock:
+                was_first = next(iter(self._resting), None) is sleeper
+                self._resting.pop(sleeper, None)
+                if was_first:
+                    _release(itertools.islice(self._resting, 1))
 
     def until_elected(
         self, ask: Callable[[], RawToken | None], timeout: float | None = None
@@ -149,7 +190,7 @@ class Threads:
     def wake(self) -> None:
         with self.lock:
             self._sequence += 1
-            self._wake_sleepers()
+            self._wake_sleepers(has_news=True)
 
     def emit(self, event: Event) -> None:
         with self.lock:
@@ -271,14 +312,15 @@ class Threads:
     def _share(self, told: list[Event | Foreign | None]) -> None:
         """Apply what was taken, and wake everybody; interrupted, leave the rest to the next one."""
         with self.lock:
+            has_news = bool(self._taken)
             while self._taken:
                 told.append(self.life.apply(self._taken[0]))
                 self._taken.popleft()
                 self._sequence += 1
-            self._wake_sleepers()
+            self._wake_sleepers(has_news=has_news)
 
-    def _wake_sleepers(self) -> None:
-        for sleeper in list(self._sleepers):
-            if sleeper.locked():
-                sleeper.release()
+    def _wake_sleepers(self, *, has_news: bool) -> None:
+        _release(self._sleepers)
+        if has_news:
+            _release(self._resting)
         self._sleepers.clear()

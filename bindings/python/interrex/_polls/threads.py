@@ -31,14 +31,14 @@ class _Host(ThreadHost[None]):
 
     def pause(self, seconds: float | None) -> None:
         is_due = self._poll.is_due if seconds else lambda: self._poll.is_stopped
-        self._wait.until(lambda: is_due() or self.is_ending(), seconds)
+        self._wait.rest_until(lambda: is_due() or self.is_ending(), seconds)
         if seconds:
             self.outlast_hold()
 
     def outlast_hold(self) -> None:
         poll = self._poll
         while not self.is_ending() and (seconds := poll.hold(self._wait.life.handle)):
-            self._wait.until(lambda: poll.is_due() or self.is_ending(), seconds)
+            self._wait.rest_until(lambda: poll.is_due() or self.is_ending(), seconds)
 
     def _pass(self, leadership: Leadership) -> None:
         with self._poll.answering(self._wait):
@@ -50,7 +50,7 @@ def _run(wait: Threads, polls: Polls, poll: Poll) -> None:
     supervisor = PollSupervisor(poll, host, life.handle)
     with Declared(life, poll.name):
         while not poll.is_stopped and not polls.is_ending():
-            wait.until(lambda: poll.is_stopped or polls.is_ending() or life.handle.leads())
+            wait.rest_until(lambda: poll.is_stopped or polls.is_ending() or life.handle.leads())
             if host.follow():
                 host.outlast_hold()
                 supervise(supervisor, host)

@@ -48,6 +48,9 @@ EXPIRY_KNOWN_GLANCES    bounds,liveness     lease  fast steady,clocks     5000  
 EXPIRY_SINCE_SIGHT      -
 EXPIRY_SINCE_BEATS      exclusion           lease  fast network,steady,clocks 5000 0
 EXPIRY_SINCE_STILL      -
+EXPIRY_FENCED           -
+EXPIRY_FIRST_ONLY       -
+EXPIRY_AFTER_OUTAGE     -
 EXPIRY_STEP_TOLD        -
 EPOCH_STEP_DOWN         liveness            lease  safe store,network     5000  0
 EPOCH_NEW_SIGHT         exclusion           lease  safe store             5000  0

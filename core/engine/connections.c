@@ -50,6 +50,7 @@ void irx__connections_up(irx_engine *e)
     e->channel[channel].down_traced = 0;
     if (e->is_steady && e->told_started) { /* the others are reconnecting too */
         e->spares_until_ns = e->now_ns + e->options.timeout_ns;
+        e->recovered_ns = e->now_ns;
     }
     if (channel == IRX_CHANNEL_COMMAND) {
         irx__trace(e, "connected");

@@ -119,7 +119,7 @@ void irx__request_claim(irx_engine *e, irx_op_kind kind, irx__grounds grounds)
     op->first_term = first;
     op->term = (first ? known : r->term) + 1;
     op->beat = irx__stamped_beat(e, r->beat + 1);
-    op->hold_ns = irx__own_hold(e);
+    op->hold_ns = irx__stated_hold(e);
     op->expected.incarnation = r->incarnation;
     op->expected.term = r->term;
     op->expected.session = r->session;
@@ -165,7 +165,7 @@ void irx__request_renew(irx_engine *e)
     op->incarnation = e->token.incarnation;
     op->term = e->token.term;
     op->beat = irx__stamped_beat(e, e->beat + (IRX__RULE(UNUSED_BEAT) ? 1 : 0));
-    op->hold_ns = irx__own_hold(e);
+    op->hold_ns = irx__stated_hold(e);
     irx__voters_write(e, op);
     irx__validity_update(e);
     if (IRX__RULE(SHORTER_FIRST)) {
@@ -182,7 +182,7 @@ void irx__request_last_renewal(irx_engine *e)
     op->incarnation = e->release.token.incarnation;
     op->term = e->release.token.term;
     op->beat = ++e->beat;
-    op->hold_ns = irx__own_hold(e);
+    op->hold_ns = irx__stated_hold(e);
     e->farewells += e->stopping;
     dispatch(e);
 }

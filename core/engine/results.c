@@ -57,6 +57,9 @@ static void back_off(irx_engine *e, const char *how, int code, bool is_contended
 
 static void answered(irx_engine *e, const irx_result *result)
 {
+    if (e->failures > 0 || e->now_ns - e->flight.sent_ns > e->options.heartbeat_ns) {
+        e->recovered_ns = e->now_ns;
+    }
     /* The READ that follows an UNKNOWN does not show that the store takes writes again, nor
      * does the STRIKE before a repeated JOIN show that the table has room. */
     bool makes_room = e->flight.op.kind == IRX_OP_STRIKE && e->struck;

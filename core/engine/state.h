@@ -202,6 +202,7 @@ struct irx_engine {
     size_t sent_next;
     int64_t ledger_until_ns; /* valid_until_ns by the confirmed renewals alone */
     int64_t renew_at_ns;
+    int64_t recovered_ns;    /* when the store last answered again after a failure or a delay */
     int64_t spares_until_ns; /* steady: no routine strike before */
     int64_t strike_at_ns;
 
@@ -260,6 +261,7 @@ struct irx_engine {
     bool is_steady;    /* see steady.h */
     bool overtakes;    /* see register.h */
     bool reads_rarely; /* likewise */
+    bool is_fenced;    /* see engine/steady.h */
     bool is_answering; /* see postpone.h */
 
     /* what was told last */

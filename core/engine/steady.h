@@ -9,6 +9,10 @@ void irx__engine_make_steady(irx_engine *e);
 /* Gives a stopped member another lease, of at least three heartbeats. */
 void irx__engine_set_lease(irx_engine *e, int64_t heartbeat_ns, int64_t timeout_ns, bool is_steady);
 
+/* All of this member's writes as a leader are fenced, so two leaders do no harm. On a store with a clock, it then lets
+ * the first standby claim after 2.5 heartbeats of silence, while it trusts its whole lease itself. */
+void irx__engine_set_fenced(irx_engine *e, bool is_fenced);
+
 /* A steady leader that stands down from now on does so in order to stop, and gives that reason. */
 void irx__engine_expect_stop(irx_engine *e);
 /* The coming or present stop is not to wait through an outage. False if that was known. */

@@ -44,9 +44,9 @@ static bool has_lease_lapsed(const irx_election *e, const irx_record *record)
         return false;
     }
     const int64_t renewed_ms = atomic_load(&e->onsets.renewed_ms);
+    const int64_t lease_ns = atomic_load(&e->is_fenced) ? e->options.timeout_ns : record->hold_ns;
     return !irx__session_is_steady(record->session) ||
-           (renewed_ms > 0 &&
-            irx__clock_wall_ns() / 1000000 - renewed_ms > record->hold_ns / 1000000);
+           (renewed_ms > 0 && irx__clock_wall_ns() / 1000000 - renewed_ms > lease_ns / 1000000);
 }
 
 static bool has_failed(const irx_result *result)

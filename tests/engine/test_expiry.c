@@ -263,6 +263,41 @@ static void steady_standbys_read_rarely(void **state)
     assert_int_equal(claims, 0);
 }
 
+static unsigned stand_by_fenced(int ms, bool is_first)
+{
+    irx__engine_set_fenced(d->engine, true);
+    ledger.record.hold_ns = INT64_C(2) * HEARTBEAT_MS * MS;
+    return stand_by(ms, 0, is_first);
+}
+
+static void a_fenced_holder_is_replaced_after_two_and_a_half_heartbeats(void **state)
+{
+    for (int ms = 20000; ms < 26000; ms += 370) {
+        teardown(state);
+        setup(state);
+        assert_in_range(stand_by_fenced(ms, true), 7, 14);
+        assert_int_equal(claims, 0);
+        assert_in_range(run(LEASE_MS), HEARTBEAT_MS * 5 / 2 - 10, HEARTBEAT_MS * 5 / 2 + 50);
+        assert_int_equal(ledger.record.hold_ns, INT64_C(2) * HEARTBEAT_MS * MS);
+        driver_advance(d, LEASE_MS - HEARTBEAT_MS);
+        assert_true(driver_leads(d));
+    }
+}
+
+static void its_other_standbys_read_as_rarely_as_any(void **state)
+{
+    (void)state;
+    assert_in_range(stand_by_fenced(150000, false), 9, 11);
+}
+
+static void it_gets_that_time_again_after_an_outage(void **state)
+{
+    (void)state;
+    stand_by_fenced(20000, true);
+    driver_advance(d, 4 * HEARTBEAT_MS); /* the standby's read stays unanswered too */
+    assert_in_range(run(LEASE_MS), HEARTBEAT_MS * 5 / 2, HEARTBEAT_MS * 5 / 2 + 50);
+}
+
 static const int64_t SKEWS_MS[] = {-HOUR_MS, -12000, -4000, -1500, -600, 0,
                                    400,      900,    1400,  2000,  6000, HOUR_MS};
 
@@ -370,6 +405,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(steady_standbys_read_rarely),
         TEST(they_take_over_in_time_with_any_skew),
+        TEST(a_fenced_holder_is_replaced_after_two_and_a_half_heartbeats),
+        TEST(its_other_standbys_read_as_rarely_as_any),
+        TEST(it_gets_that_time_again_after_an_outage),
         TEST(the_first_does_even_if_a_clock_steps_near_the_crash),
         TEST(so_does_the_second_if_its_clock_steps),
         TEST(a_beat_that_stands_still_ends_no_lease),

@@ -132,7 +132,7 @@ static void hostile_notifications_do_nothing(void **state)
     peer *p = open_peer("");
     peer_seat *s = peer_sit(p, "chat", "host:1");
     assert_true(peer_wait(loop, &s->hints, 1)); /* it listens */
-    irx_op join = peer_op(s, IRX_OP_JOIN); /* a broadcast goes to those with a row */
+    irx_op join = peer_op(s, IRX_OP_JOIN);      /* a broadcast goes to those with a row */
     assert_int_equal(peer_do(s, &join).status, IRX_RESULT_OK);
     peer_tell_all(s, "first");
     assert_true(peer_heard(s, 1, s, "first"));
@@ -206,7 +206,7 @@ static void a_forked_child_closes_without_a_word(void **state)
     peer *other = open_peer("");
     peer_seat *s = peer_sit(p, "forked", "host:1");
     assert_true(peer_wait(loop, &s->hints, 1)); /* it listens */
-    irx_op join = peer_op(s, IRX_OP_JOIN); /* a broadcast goes to those with a row */
+    irx_op join = peer_op(s, IRX_OP_JOIN);      /* a broadcast goes to those with a row */
     assert_int_equal(peer_do(s, &join).status, IRX_RESULT_OK);
     irx_record held = peer_lead(s);
     peer_watch(s, other->id[IRX_CHANNEL_PRESENCE]);

@@ -35,8 +35,8 @@ function readOptions(options) {
     );
   checkName("the feed's name", name);
   const takeover = asText(options.takeover);
-  if (takeover !== undefined && takeover !== 'fast')
-    throw refusal('takeover', takeover, "'fast', or left out", 'string');
+  if (takeover !== undefined && takeover !== 'fast' && takeover !== 'safe')
+    throw refusal('takeover', takeover, "'fast', 'safe', or left out", 'string');
   const requirePosition = asBoolean(options.requirePosition) ?? undefined;
   if (requirePosition !== undefined && typeof requirePosition !== 'boolean')
     throw refusal('requirePosition', requirePosition, 'true or false', '');
@@ -70,10 +70,11 @@ function readOptions(options) {
 /** Where the feed's election differs from its parent. @param {ReturnType<typeof readOptions>} options @param {{ profile?: unknown }} parent */
 function electionOptions({ candidate, takeover }, parent) {
   // A steady lease is long so as to outlast the store's outages, which a fast one does not try.
-  const isLeavingSteady = takeover && asText(parent.profile) === 'steady';
+  const isFast = takeover === 'fast';
+  const isLeavingSteady = isFast && asText(parent.profile) === 'steady';
   return {
     ...(candidate !== undefined && { candidate }),
-    ...(takeover && { takeover }),
+    ...(isFast && { takeover }),
     ...(isLeavingSteady && { profile: undefined, heartbeat: undefined, timeout: undefined }),
   };
 }

@@ -45,8 +45,12 @@ export interface FeedOptions {
   maxWaiting?: number | string | undefined;
   /** Whether this instance competes for the feed. Default: as the election's `candidate`. */
   candidate?: boolean | string | undefined;
-  /** Take the feed over as soon as its owner's connection ends. Its lease is then 1.5 s by default. */
-  takeover?: 'fast' | undefined;
+  /**
+   * By default, a standby takes over from an owner that has been silent for 2.5 s, so both may read the source for a while.
+   * `'safe'` waits for the owner's whole lease, for a source that allows only one reader. `'fast'` takes over as soon as the
+   * owner's connection ends, and has a lease of 1.5 s by default.
+   */
+  takeover?: 'fast' | 'safe' | undefined;
   /**
    * Without a stored position, `true` waits for a seek, and `false` starts from the beginning. By default the feed waits only if
    * its first event with jobs is over ten minutes older than its first start, or its outbox's rows were read before that.

@@ -5,6 +5,7 @@
 
 extern "C" {
 #include "features/jobs/job_backend.h"
+#include "runtime/fenced.h"
 }
 
 #include <string>
@@ -168,6 +169,12 @@ Napi::Value Handle::CheckLedger(const Napi::CallbackInfo &info)
     return !election_ || irx__jobs_check_backend(election_, info[0].ToBoolean(), &error) == IRX_OK
                ? info.Env().Undefined()
                : Throw(info.Env(), make_error_, error);
+}
+
+Napi::Value Handle::MarkFenced(const Napi::CallbackInfo &info)
+{
+    irx__election_mark_fenced(election_);
+    return info.Env().Undefined();
 }
 
 // checkSaving(): throws if this member refuses publishes.

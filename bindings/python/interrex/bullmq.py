@@ -27,6 +27,7 @@ from interrex._feed.options import (
     read_max_waiting,
     read_name,
     read_policy,
+    read_takeover,
 )
 from interrex._feed.postgres_store import PostgresStore
 from interrex._feed.redis_store import RedisStore
@@ -82,7 +83,7 @@ def feed_queue(
     resign_after: int | str | None = 5,
     reset_after: float | str = 60.0,
     progress_timeout: float | str | None = None,
-    takeover: Literal["fast"] | None = None,
+    takeover: Literal["fast", "safe"] | None = None,
     require_position: bool | str | None = None,
 ) -> Feed:
     """Run a source on one instance, and add the jobs of its items exactly once, in order.
@@ -117,9 +118,11 @@ def feed_queue(
         A run of this many seconds resets the failures and the delay, as a stored event does.
     progress_timeout : float, optional
         Restart a source that yields nothing for this many seconds.
-    takeover : "fast", optional
-        Take the feed over as soon as its owner's connection ends. Its lease is then 1.5 s by
-        default.
+    takeover : "fast" or "safe", optional
+        By default, a standby takes over from an owner that has been silent for 2.5 s, so both may
+        read the source for a while. "safe" waits for the owner's whole lease, for a source that
+        allows only one reader. "fast" takes over as soon as the owner's connection ends, and has a
+        lease of 1.5 s by default.
     require_position : bool, optional
         Without a stored position, True waits for a seek, and False starts from the beginning. By
         default the feed waits only if its first event with jobs is over ten minutes older than its
@@ -148,6 +151,7 @@ def feed_queue(
         policy,
         limit or math.inf,
         bool(requires_position) if election._dependents.is_for_tests else requires_position,
+        read_takeover(takeover) != "safe",
     )
     own = election_options(candidate, takeover, election._dependents.options)
     election._life.handle.check_saving()  # a feed publishes what it must remember

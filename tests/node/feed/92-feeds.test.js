@@ -546,7 +546,7 @@ describe('a feed', () => {
       [/"orders" exists already/, queue, election, { name: 'orders' }, source],
       [/no option "maxwaiting"/, queue, election, { name: 'a', maxwaiting: 1 }, source],
       [/maxWaiting is 0/, queue, election, { name: 'a', maxWaiting: 0 }, source],
-      [/takeover is "safe"/, queue, election, { name: 'a', takeover: 'safe' }, source],
+      [/takeover is "slow"/, queue, election, { name: 'a', takeover: 'slow' }, source],
       [/true or false/, queue, election, { name: 'a', requirePosition: 'no' }, source],
       [/generator function/, queue, election, { name: 'a' }, source({})],
       [/an Election/, queue, {}, { name: 'a' }, source],

@@ -136,7 +136,7 @@ async def test_mistakes_are_named(elected):
         ({"max_waiting": 0}, "option max_waiting"),
         ({"restart_delay": 2, "max_restart_delay": 1}, "at least restart_delay"),
         ({"progress_timeout": "soon"}, "number of seconds"),
-        ({"takeover": "safe"}, "option takeover"),
+        ({"takeover": "slow"}, "option takeover"),
         ({"require_position": "no"}, "option require_position"),
         ({"source": []}, "async generator function"),
         ({"election": interrex.Election("a", url="memory:")}, r"interrex\.aio\.Election"),

@@ -26,6 +26,8 @@ class Feed:
         self._store = store
         self._dependents = parent._dependents
         self._election = self._dependents.open(plan.title, election_name, own, self)
+        if plan.allows_two_readers:
+            self._election._life.handle.mark_fenced()
         remedies = Remedies({**self._dependents.options, "name": parent.name}, plan.name)
         self._runner = Runner(plan, store, self._election, parent._wait, remedies)
         handlers: dict[str, Handler] = {

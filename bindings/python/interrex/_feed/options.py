@@ -24,6 +24,7 @@ class Plan:
     policy: Policy
     max_waiting: float
     requires_position: bool | None
+    allows_two_readers: bool
 
     @property
     def title(self) -> str:
@@ -35,16 +36,21 @@ def _unquoted(setting: str) -> str:
     return str(_trimmed(setting, is_name=False))
 
 
+def read_takeover(given: object) -> object:
+    word = _unquoted(given) if isinstance(given, str) else given
+    if word not in (None, "fast", "safe"):
+        raise refusal("takeover", given, "it must be 'fast', 'safe' or None")
+    return word
+
+
 def election_options(candidate: object, takeover: object, parent: dict[str, Any]) -> dict[str, Any]:
     """Return where the feed's election differs from its parent."""
     own: dict[str, Any] = {} if candidate is None else {"candidate": candidate}
-    word = _unquoted(takeover) if isinstance(takeover, str) else takeover
-    if word not in (None, "fast"):
-        raise refusal("takeover", takeover, "it must be 'fast' or None")
-    if takeover:
-        own["takeover"] = word
+    is_fast = read_takeover(takeover) == "fast"
+    if is_fast:
+        own["takeover"] = "fast"
     # A steady lease is long so as to outlast the store's outages, which a fast one does not try.
-    if takeover and _converted("word", parent.get("profile")) == "steady":
+    if is_fast and _converted("word", parent.get("profile")) == "steady":
         own.update(profile=None, heartbeat=None, timeout=None)
     return own
 

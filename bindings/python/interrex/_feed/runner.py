@@ -9,6 +9,7 @@ import json
 import logging
 import math
 import re
+import time
 from collections.abc import Awaitable, Callable
 from typing import Any
 
@@ -45,6 +46,7 @@ from interrex.aio import Election, Leadership
 # The parent reports these itself, because it has the same store.
 _OUTAGES = ("OK", "UNREACHABLE", "UNAVAILABLE", "TIMEOUT", "TLS")
 _UNOWNED_S = 10.0
+_RENEWAL_POLL_S = 0.02
 
 
 class _Host(TaskHost[None]):
@@ -238,9 +240,26 @@ class Runner:
                     self._parts.activity.note_end(had_events)
                     delay = self._doubled(0.0 if had_events else delay)
                     await self._pause(delay, leadership)
+        except FencedError as error:
+            if self._store.key not in str(error) or not await self._is_superseded(leadership):
+                raise
         finally:
             self.report.withdraw_attempt()
         self.report.publish()
+
+    async def _is_superseded(self, leadership: Leadership) -> bool:
+        """A successor may have claimed within this lease.
+
+        Only a renewal that is sent from now on rules that out, and the second to be confirmed is one.
+        """
+        end, renewals = time.monotonic() + leadership.remaining(), 0
+        while math.isfinite(end) and renewals < 2:
+            await self._poll(_RENEWAL_POLL_S, leadership)
+            if leadership.draining or not leadership.check():
+                return True
+            if (latest := time.monotonic() + leadership.remaining()) > end + _RENEWAL_POLL_S:
+                end, renewals = latest, renewals + 1
+        return False
 
     async def _await_position(self, leadership: Leadership) -> Stored | None:
         """Return None at a handover. A stopped feed keeps its owner, which answers the command."""

@@ -50,6 +50,7 @@ bool irx__py_is_handle(PyObject *object);
     _(set_meta, irx__py_set_meta, METH_O)                                                          \
     _(send, irx__py_send, METH_VARARGS)                                                            \
     _(check_ledger, irx__py_check_ledger, METH_O)                                                  \
+    _(mark_fenced, irx__py_mark_fenced, METH_NOARGS)                                               \
     _(check_saving, irx__py_check_saving, METH_NOARGS)                                             \
     _(publish, irx__py_publish, METH_VARARGS)                                                      \
     _(receive, irx__py_receive, METH_VARARGS)                                                      \

@@ -6,6 +6,7 @@
 #include "binding.h"
 /* After <Python.h>, as every header must be. */
 #include "features/jobs/job_backend.h"
+#include "runtime/fenced.h"
 
 #include <stdio.h>
 
@@ -113,6 +114,13 @@ PyObject *irx__py_check_ledger(PyObject *object, PyObject *will_restore)
     if (election && irx__jobs_check_backend(election, will_restore == Py_True, &error) != 0) {
         return irx__py_raise(error.code, error.text);
     }
+    Py_RETURN_NONE;
+}
+
+PyObject *irx__py_mark_fenced(PyObject *object, PyObject *unused)
+{
+    (void)unused;
+    irx__election_mark_fenced(((irx__py_handle *)object)->election);
     Py_RETURN_NONE;
 }
 

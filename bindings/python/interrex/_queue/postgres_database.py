@@ -71,7 +71,7 @@ _known: weakref.WeakKeyDictionary[Any, _Found] = weakref.WeakKeyDictionary()
 @functools.lru_cache(64)
 def filled(text: str, **parts: str) -> str:
     """Return the core's SQL of this name, with these parts."""
-    sql = str(_interrex.fence(text))
+    sql = re.sub(r"(?m)^--.*\n", "", str(_interrex.fence(text)))  # BullMQ scans it at each call
     for name, part in parts.items():
         sql = sql.replace(f"{{{name}}}", part)
     return sql

@@ -294,7 +294,7 @@ static void it_gets_that_time_again_after_an_outage(void **state)
 {
     (void)state;
     stand_by_fenced(20000, true);
-    driver_advance(d, 4 * HEARTBEAT_MS); /* the standby's read stays unanswered too */
+    driver_advance(d, INT64_C(4) * HEARTBEAT_MS); /* the standby's read stays unanswered too */
     assert_in_range(run(LEASE_MS), HEARTBEAT_MS * 5 / 2, HEARTBEAT_MS * 5 / 2 + 50);
 }
 

@@ -28,7 +28,9 @@ async def two_of(errors):
 @pytest.mark.parametrize("kind", ["job", "poll"])
 async def test_a_job_or_a_poll_fails_and_runs_again(name, kind, fn):
     errors = asyncio.Queue()
-    async with aio.Election(name, url="memory:", on_error=lambda error, _: errors.put_nowait(error)) as election:
+    async with aio.Election(
+        name, url="memory:", on_error=lambda error, _: errors.put_nowait(error)
+    ) as election:
         if kind == "job":
             election.every("work", 0.05, fn, retry=False)
         else:
@@ -39,7 +41,9 @@ async def test_a_job_or_a_poll_fails_and_runs_again(name, kind, fn):
 @pytest.mark.parametrize("kind", ["partition", "key", "listing"])
 async def test_the_work_of_a_group_fails_and_runs_again(name, kind):
     errors = asyncio.Queue()
-    group = aio.Partitions(name, url="memory:", partitions=1, on_error=lambda error, _: errors.put_nowait(error))
+    group = aio.Partitions(
+        name, url="memory:", partitions=1, on_error=lambda error, _: errors.put_nowait(error)
+    )
     async with group:
         keys = exits if kind == "listing" else lambda: ["a"]
         running = asyncio.create_task(

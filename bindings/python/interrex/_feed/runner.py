@@ -250,7 +250,7 @@ class Runner:
     async def _is_superseded(self, leadership: Leadership) -> bool:
         """A successor may have claimed within this lease.
 
-        Only a renewal that is sent from now on rules that out, and the second to be confirmed is one.
+        Only a renewal sent from now on rules that out, and the second to be confirmed is one.
         """
         end, renewals = time.monotonic() + leadership.remaining(), 0
         while math.isfinite(end) and renewals < 2:

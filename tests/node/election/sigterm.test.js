@@ -333,8 +333,9 @@ describe("the application's listener", () => {
 
   it('runs before work is aborted that waits for it', async (t) => {
     const source = program(`election.lead(async (leadership) => {
+      const signalled = once(process, 'SIGTERM');
       say('ready');
-      await once(process, 'SIGTERM');
+      await signalled;
       say(leadership.check());
       process.exit(0);
     });`);

@@ -1,7 +1,9 @@
 """Ctrl-C ends every blocking call at once, and the election is left in order."""
 
 import os
+import pathlib
 import signal
+import sys
 import threading
 import time
 
@@ -195,6 +197,10 @@ def test_a_signal_handler_may_stop_the_election_that_it_interrupts(programs, own
         own_redis.freeze()
         program.tell("go on")
     assert program.line() == "waits"
+    # Outside the call, stop() would wait for Redis.
+    if call == "request" and sys.platform == "linux":
+        stat = pathlib.Path(f"/proc/{program.process.pid}/stat")
+        eventually(lambda: ") S " in stat.read_text())
     wait_a_little()
     program.signal(signal.SIGTERM)
     assert program.line() == "asked"

@@ -438,7 +438,7 @@ def test_a_backend_without_a_ledger_is_refused(name):
 
 
 @pytest.mark.parametrize("jitter", [None, 1])
-def test_a_run_that_a_deploy_has_moved_into_the_past_is_reported(member, jitter):
+def test_a_run_that_a_deploy_has_moved_into_the_past_is_reported(member, jitter, caplog):
     def every_8_s(offset):
         start = began + timedelta(seconds=offset)
         seconds = ",".join(str((start.second + 8 * count) % 60) for count in range(3))
@@ -452,7 +452,8 @@ def test_a_run_that_a_deploy_has_moved_into_the_past_is_reported(member, jitter)
     old.election.stop()
     new.scheduler.add_job(nothing, **every_8_s(5))
     new.runs()
-    assert new.records()["apscheduler:report"].misses == 1
+    assert "was missed" in caplog.text
+    assert new.records()["apscheduler:report"].misses == (0 if jitter else 1)
 
 
 def test_a_test_election_decides_whether_jobs_run(member):

@@ -47,7 +47,9 @@ async def test_the_work_of_a_group_fails_and_runs_again(name, kind):
     async with group:
         keys = exits if kind == "listing" else lambda: ["a"]
         running = asyncio.create_task(
-            group.run(exits) if kind == "partition" else group.run_keys(keys, exits, refresh=0.1)
+            group.run(exits)
+            if kind == "partition"
+            else group.run_keys(exits, keys=keys, refresh=0.1)
         )
         await two_of(errors)
     await running

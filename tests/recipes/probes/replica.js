@@ -33,7 +33,9 @@ async function main() {
   await Promise.all([election.start(), group.start()]);
   void election.lead((leadership) => keepWorking('leader', leadership));
   election.every('job', 1000, ({ leadership }) => note('job', leadership), { retry: false });
-  feedQueue(queue, election, { name: 'feed' }, async function* ({ after = 0, signal, leadership }) {
+  // By default two owners may read the source, and only their writes are kept apart.
+  const feed = { name: 'feed', takeover: 'safe' };
+  feedQueue(queue, election, feed, async function* ({ after = 0, signal, leadership }) {
     for (let position = after + 1; ; position++) {
       yield { position, jobs: [{ name: 'event', data: position }] };
       note('feed', leadership);

@@ -22,6 +22,7 @@ from interrex._apscheduler.recovery import Recovery
 from interrex._apscheduler.run import Run
 from interrex._apscheduler.runs import Runs
 from interrex._apscheduler.ticks import Ticks, has_schedule, schedule_of, to_ms
+from interrex._apscheduler.triggers import moved_into_past
 from interrex._common.background import LOGGER
 from interrex._errors import InterrexError
 from interrex._interrex import now
@@ -202,6 +203,10 @@ class Schedule:
             if not record or record.schedule not in (schedule, None):
                 # A run may be recorded first. The ledger then gives up the rest up to this tick.
                 tick = max(min(to_ms(time), to_ms(self._runs.next_time(job)) - 1), 0)
+            is_changed = record and record.schedule not in (schedule, None)
+            if record and is_changed and (moved := moved_into_past(job.trigger, record, time)):
+                text = '%s: job "%s": the run at %s was missed, because its schedule has changed'
+                LOGGER.warning(text, self._life.name, name, moved)
             # With jitter, each member draws another time.
             following = 0 if getattr(job.trigger, "jitter", None) else to_ms(job.next_run_time)
             self.names[job_id], self._announced[job_id] = name, schedule

@@ -75,6 +75,23 @@ def times_between(trigger: Any, first: int, since: datetime, until: datetime) ->
     return times
 
 
+def moved_into_past(trigger: Any, record: JobRecord, now: datetime) -> datetime | None:
+    """Return the time of a new cron that has passed in place of the former one's next run.
+
+    The ledger finds that by the recorded next run, which a cron with jitter does not have.
+    """
+    is_known = record.next is not None and not getattr(trigger, "jitter", None)
+    if is_known or not record.tick or not isinstance(trigger, CronTrigger):
+        return None
+    exact, last, second = copy.copy(trigger), from_ms(record.tick), timedelta(seconds=1)
+    exact.jitter = None
+    due: datetime | None = exact.get_next_fire_time(None, last + second)
+    following = due and exact.get_next_fire_time(None, due.astimezone(UTC) + second)
+    if not (due and following and due <= now < following):
+        return None
+    return due if 2 * (due - last) >= following - due else None
+
+
 def last_missed(trigger: Any, record: JobRecord, first: int, now: datetime) -> datetime | None:
     """Return the latest run time that has passed since the record was written."""
     if jitter := getattr(trigger, "jitter", None):

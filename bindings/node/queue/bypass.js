@@ -19,8 +19,9 @@ function leadsToServer(key, value) {
 /** Returns the check for an overlay of one of BullMQ's private parts. @param {() => boolean} isAdding */
 const guardOf =
   (isAdding) => (/** @type {string | symbol} */ key, /** @type {unknown} */ value) => {
-    if (leadsToServer(String(key), value) && isAdding())
-      throw unsupported(`it reaches its server through ${String(key)}`);
+    if (!leadsToServer(String(key), value)) return true;
+    if (isAdding()) throw unsupported(`it reaches its server through ${String(key)}`);
+    return false;
   };
 
 module.exports = { guardOf, unsupported };

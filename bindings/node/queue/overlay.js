@@ -16,29 +16,40 @@ function isData(object, key) {
  *
  * @param {any} original
  * @param {object} [own]
- * @param {(key: string | symbol, value: unknown) => void} [check] - sees each value that is read from the original itself
+ * @param {(key: string | symbol, value: unknown) => boolean} [check] - sees each value that is read from the original itself, until it
+ *   returns true for it
  * @returns {any}
  */
 function overlay(original, own = {}, check = undefined) {
-  /** A trap is slow, so a value or method that was read once gets an accessor in front of it. @param {string | symbol} key */
-  const forward = (key) => {
-    const get = () => {
+  const inherited = Object.create(Object.getPrototypeOf(original));
+  /** @param {string | symbol} key */
+  const readerOfData = (key) => {
+    /** @type {unknown} */
+    let harmless;
+    return () => {
       const value = original[key];
-      if (check && Object.hasOwn(original, key)) check(key, value);
+      if (value === harmless || !check) return value;
+      if (!Object.hasOwn(original, key) || check(key, value)) harmless = value;
       return value;
     };
-    const set = (/** @type {unknown} */ value) => Reflect.set(original, key, value);
-    Object.defineProperty(front, key, { get, set, configurable: true });
-    return get();
   };
-  const shared = new Proxy(Object.create(Object.getPrototypeOf(original)), {
-    get(inherited, key, receiver) {
-      if (isData(original, key)) return forward(key);
+  /** @param {string | symbol} key */
+  const readerOf = (key) =>
+    /** @this {object} */
+    function () {
       const found = Object.getOwnPropertyDescriptor(original, key);
-      if (!found) return Reflect.get(inherited, key, receiver);
-      if (found.get) return found.get.call(receiver);
+      if (!found) return Reflect.get(inherited, key, this);
+      if (found.get) return found.get.call(this);
       check?.(key, found.value);
       return found.value;
+    };
+  const shared = new Proxy(inherited, {
+    get(_, key, receiver) {
+      const get = isData(original, key) ? readerOfData(key) : readerOf(key);
+      const set = (/** @type {unknown} */ value) => Reflect.set(original, key, value);
+      // A trap is slow, so what was read once gets an accessor in front of it.
+      if (key in original) Object.defineProperty(front, key, { get, set, configurable: true });
+      return get.call(receiver);
     },
     set: (_, key, value) => Reflect.set(original, key, value),
     has: (_, key) => key in original,

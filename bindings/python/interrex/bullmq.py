@@ -186,7 +186,7 @@ async def claim(queue: object) -> None:
     For a new leader that reads the queue before it adds. Raises as an add does.
     """
     gate = gate_of(queue)
-    token = gate.token()
+    token = gate.begin().token
     await gate.observed(token, gate.claim(token, key_of(queue)))
 
 

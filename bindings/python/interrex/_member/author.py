@@ -21,6 +21,8 @@ if TYPE_CHECKING:
 class Author:
     """The given leadership, else that of the innermost leader work of this election, if any."""
 
+    __slots__ = ("_jobs", "_life", "_runs", "token")
+
     def __init__(self, life: Life, given: BaseLeadership[Any] | None = None) -> None:
         found: list[BaseLeadership[Any]] = [
             work.leadership

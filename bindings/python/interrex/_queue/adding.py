@@ -37,21 +37,21 @@ class Adding:
 
     async def add(self, name: str, data: Any, opts: Options | None = None) -> Any:
         with self._jobs([{"opts": opts}]) as jobs:
-            token = self.gate.token()
-            signed = self._signed(token, name, data, opts)
+            call = self.gate.begin()
+            signed = self._signed(call.token, name, data, opts)
             jobs.entries = [{"opts": signed}]
             args = (self._view, name, data, signed)
-            return await self.gate.add(token, type(self._view).add, args)
+            return await self.gate.add(call, type(self._view).add, args)
 
     async def add_bulk(self, jobs: Iterable[Options]) -> Any:
         return await self._bulk(jobs, are_flows=False)
 
     async def add_flow(self, flow: Options, opts: Options | None = None) -> Any:
         with self._jobs([flow]) as jobs:
-            token = self.gate.token()
-            jobs.entries = [self._signed_entry(token, flow)]
+            call = self.gate.begin()
+            call.flows, jobs.entries = [flow], [self._signed_entry(call.token, flow)]
             args = (self._view, jobs.entries[0], opts or {})
-            added = await self.gate.add(token, type(self._view).add, args, [flow])
+            added = await self.gate.add(call, type(self._view).add, args)
             jobs.are_sent = bool(added)  # a closed flow producer adds nothing
             return added
 
@@ -74,20 +74,20 @@ class Adding:
             if override:
                 # A deposed leader is refused even if it would change nothing, and cannot change
                 # what is read next.
-                await gate.claim(token, view.toKey("meta"))
+                await gate.claim(call.token, view.toKey("meta"))
                 if (job := await kept_scheduler(view, *schedule)) is not None:
                     return job
             args = (view, *schedule, override, producer_id)
-            job = await gate.run(token, type(view).upsertJobScheduler, args)
+            job = await gate.run(call, type(view).upsertJobScheduler, args)
             jobs.are_sent = bool(job)
             return job
 
         with self._jobs([{}]) as jobs:
-            jobs.are_sent, token = False, gate.token()
-            stamped = self._stamped(token, opts)
+            jobs.are_sent, call = False, gate.begin()
+            stamped = self._stamped(call.token, opts)
             schedule = (job_scheduler_id, repeat_opts, job_name, job_data, stamped)
             async with gate.turn(job_scheduler_id):
-                return await gate.observed(token, write())
+                return await gate.observed(call.token, write())
 
     async def _bulk(self, entries: Iterable[Options], *, are_flows: bool) -> Any:
         token: Token | None = None  # all chunks belong to the leadership of the first
@@ -95,10 +95,11 @@ class Adding:
         async def send(part: Sequence[Options]) -> Any:
             nonlocal token
             with self._jobs(part) as jobs:
-                token = self.gate.token(token)
+                call = self.gate.begin(token)
+                token, call.flows = call.token, part if are_flows else ()
                 jobs.entries = [self._signed_entry(token, it) for it in part]
-                args, flows = (self._view, jobs.entries), part if are_flows else ()
-                added = await self.gate.add(token, type(self._view).addBulk, args, flows)
+                args = (self._view, jobs.entries)
+                added = await self.gate.add(call, type(self._view).addBulk, args)
                 jobs.are_sent = bool(added)
                 return added
 

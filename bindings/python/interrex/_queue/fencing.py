@@ -20,7 +20,7 @@ from interrex._member.base import BaseElection
 from interrex._queue.adding import Adding
 from interrex._queue.bulk import LARGE
 from interrex._queue.bypass import ADDS, Closed, add_through, confined, unsupported
-from interrex._queue.gate import Add, Gate, _refusing
+from interrex._queue.gate import Add, Gate, explain
 from interrex._queue.one_script import Batch
 from interrex._queue.outcomes import counted, telling
 from interrex._queue.postgres import PostgresFence, is_postgres
@@ -148,7 +148,10 @@ class _RedisFence:
                 return _queue_in(client, script, words, args, (registers, token))
             ticket = Ticket(registers, token)
             try:
-                return counted(await _refusing(script(words, [*args, ticket.word()], client)))
+                return counted(await script(words, [*args, ticket.word()], client))
+            except Exception as error:
+                explain(error)
+                raise
             finally:
                 ticket.end()
 

@@ -39,12 +39,13 @@ class Store(Protocol):
     async def claim(self, resource: str, token: Token) -> None: ...
 
 
-@dataclass
-class _Call:
+@dataclass(slots=True)
+class Call:
     """An adding call in progress."""
 
     gate: Gate
     token: Token
+    author: Author
     flows: Flows = ()
     # The same for all its jobs, so that a flow is refused as a whole.
     resources: Sequence[str] = ()
@@ -53,7 +54,7 @@ class _Call:
 LEADERSHIP: ContextVar[BaseLeadership[Any] | None] = ContextVar(
     "interrex.bullmq.leadership", default=None
 )
-_CALL: ContextVar[_Call | None] = ContextVar("interrex.bullmq.call", default=None)
+_CALL: ContextVar[Call | None] = ContextVar("interrex.bullmq.call", default=None)
 
 # For a transaction redis-py quotes the reply, inside a message of its own.
 _REFUSAL = re.compile(r"\bFENCED:? (.+ may write no more)")
@@ -103,13 +104,13 @@ class Gate:
             self._warns = False
             LOGGER.warning("%s: %s", self.name, text)
 
-    def token(self, expected: Token | None = None) -> Token:
-        """Return this member's token, which has to be the expected one, or the author's."""
+    def begin(self, expected: Token | None = None) -> Call:
+        """Begin under this member's token, which has to be the expected one, or the author's."""
         election = self.election
         author = Author(election._life, LEADERSHIP.get())
         token, expected, why = election.token, expected or author.token, author.abort
         if token is not None and expected in (None, token) and why is None:
-            return token
+            return Call(self, token, author)
         if expected and why is None:
             why = f"its leadership of term {expected.term} is over, or belongs to another election"
         why = why or (_TOO_EARLY if election._life.is_unused() else "it is not the leader")
@@ -126,7 +127,7 @@ class Gate:
         """Return the resources and the token under which a job with this first key is added."""
         call = _CALL.get()
         if call is None or call.gate is not self:  # past the methods of the queue
-            call = _Call(self, self.token())
+            call = self.begin()
         if not call.resources:
             own = self.resource(key)
             call.resources = self._spanned(own, call.flows) if call.flows else (own,)
@@ -154,9 +155,6 @@ class Gate:
         call = _CALL.get()
         return call is not None and call.gate is self and not call.resources
 
-    def note_progress(self) -> None:
-        Author(self.election._life, LEADERSHIP.get()).note_progress()
-
     def name_of_queue(self, flows: Sequence[Any]) -> str:
         """Flows count for the queue of their first root."""
         if self.queue_name:
@@ -170,37 +168,46 @@ class Gate:
             return adding
         return self._health.watch(self.name_of_queue(flows), self.producer, token, adding)
 
-    def add(self, token: Token, add: Add, args: Sequence[Any], flows: Flows = ()) -> Awaitable[Any]:
-        return self.observed(token, self.run(token, add, args, flows), flows)
+    def add(self, call: Call, add: Add, args: Sequence[Any]) -> Awaitable[Any]:
+        return self.observed(call.token, self.run(call, add, args), call.flows)
 
-    async def run(self, token: Token, add: Add, args: Sequence[Any], flows: Flows = ()) -> Any:
-        """Await an adding method of BullMQ under this token."""
-        call = _Call(self, token, flows)
-        before = _CALL.set(call)
+    async def run(self, call: Call, add: Add, args: Sequence[Any]) -> Any:
+        """Await an adding method of BullMQ."""
+        author, before = call.author, _CALL.set(call)
         try:
-            added = await _refusing(add(*args))
+            added = await add(*args)
+        except Exception as error:
+            explain(error)
+            raise
         finally:
             _CALL.reset(before)
+            del call.author  # a task that the call has begun keeps it in its context
         if added and not call.resources:
             raise ConfigError(
                 "this queue adds jobs in an unsupported way: a job was added unfenced", "CONFIG"
             )
         if added:
-            self.note_progress()
+            author.note_progress()
         return added
 
     async def claim(self, token: Token, key: str) -> None:
         await self._store.claim(self.resource(key), token)
 
 
+def explain(error: Exception) -> None:
+    """Raise FencedError for a fence's refusal, and add advice to another error of a driver."""
+    if isinstance(error, FencedError):
+        return
+    if told := _REFUSAL.search(str(error)):
+        raise FencedError(told[1]) from error
+    for refusal, advice in _ADVICE.items():
+        if re.search(refusal, repr(type(error)) + str(error)) and advice not in str(error):
+            error.args = (f"{str(error).rstrip('.')}. {advice}",)  # its class stays
+
+
 async def _refusing(answer: Awaitable[Any]) -> Any:
     try:
         return await answer
     except Exception as error:
-        told = _REFUSAL.search(str(error))
-        if told:
-            raise FencedError(told[1]) from error
-        for refusal, advice in _ADVICE.items():
-            if re.search(refusal, repr(type(error)) + str(error)) and advice not in str(error):
-                error.args = (f"{str(error).rstrip('.')}. {advice}",)  # its class stays
+        explain(error)
         raise

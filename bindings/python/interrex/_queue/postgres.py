@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import copy
 import functools
+import itertools
 import re
-from collections.abc import Sequence
+from collections.abc import Awaitable, Sequence
 from types import SimpleNamespace
 from typing import Any
 
@@ -43,6 +44,20 @@ def _query_of(sql: str) -> str:
     if not query.startswith("SELECT") or ";" in query:
         raise unsupported("its command is not a single query")
     return query
+
+
+@functools.lru_cache(64)
+def _statement(text: str, query: str, count: int, fences: tuple[str, ...]) -> str:
+    """Return a query with so many parameters behind its fences, which take two more."""
+    return filled(text, fence=passing(fences, f"${count + 1}", f"${count + 2}"), query=query)
+
+
+@functools.lru_cache(64)
+def _with_nulls(query: str, are_null: tuple[bool, ...]) -> str:
+    """Return the query without those parameters, because each costs the driver time."""
+    numbers = itertools.count(1)
+    words = ["NULL" if is_null else f"${next(numbers)}" for is_null in are_null]
+    return re.sub(r"\$(\d+)", lambda found: words[int(found[1]) - 1], query)
 
 
 def _has_large_result(command: str, params: Sequence[object]) -> bool:
@@ -101,14 +116,13 @@ class PostgresFence:
     async def claim(self, resource: str, token: Token) -> None:
         await self._send("queue_claim", "", (), resource, fence.print(token))
 
-    async def _send(
+    def _send(
         self, text: str, query: str, params: Sequence[object], resource: str, token: str
-    ) -> Any:
-        def sql(fences: Sequence[str]) -> str:
-            condition = passing(fences, f"${len(params) + 1}", f"${len(params) + 2}")
-            return filled(text, fence=condition, query=query)
-
-        return await _refusing(self._database.query(sql, [*params, resource, token]))
+    ) -> Awaitable[Any]:
+        given = [it for it in params if it is not None]
+        query = _with_nulls(query, tuple([it is None for it in params]))
+        sql = functools.partial(_statement, text, query, len(given))
+        return _refusing(self._database.query(sql, [*given, resource, token]))
 
     async def _send_large(
         self, query: str, params: Sequence[object], resource: str, token: str

@@ -19,7 +19,7 @@ from interrex import _interrex
 from interrex._errors import ConfigError
 
 # The text of a query, for the schemas whose fences it has to pass.
-Query = Callable[[Sequence[str]], str]
+Query = Callable[[tuple[str, ...]], str]
 
 _UNDEFINED = ("42883", "42P01", "42704")  # an undefined function, table and row type
 _DENIED = "42501"
@@ -38,7 +38,7 @@ class Needs(enum.IntEnum):
 class _Found(NamedTuple):
     """Schemas are quoted."""
 
-    fences: list[str]
+    fences: tuple[str, ...]
     procedure: str | None
     has_feeds: bool
 
@@ -94,9 +94,9 @@ class Database:
         self._may_create = may_create
         self._finding = asyncio.Lock()
 
-    async def query(self, query: Query, params: Sequence[object]) -> Any:
+    def query(self, query: Query, params: Sequence[object]) -> Awaitable[Any]:
         """Send one statement, whose result must fit in a socket's buffer."""
-        return await self._send(
+        return self._send(
             lambda found: self._connection.run(query(found.fences), params), needs=Needs.FENCE
         )
 
@@ -169,7 +169,7 @@ class Database:
 
     async def _locate(self) -> _Found:
         rows = (await self._ask("queue_locate")).rows
-        fences = [schema for routine, schema in rows if routine == "interrex_fence"]
+        fences = tuple(schema for routine, schema in rows if routine == "interrex_fence")
         procedures = (schema for routine, schema in rows if routine == "interrex_run")
         has_feeds = any(routine == "interrex_feeds" for routine, _ in rows)
         return _Found(fences, next(procedures, None), has_feeds)

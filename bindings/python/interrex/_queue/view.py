@@ -47,9 +47,9 @@ class _MockView:
         gate = gate_of(self)
 
         async def checked(*args: Any, **options: Any) -> Any:
-            gate.token()
+            call = gate.begin()
             added = await add(*args, **options)
-            gate.note_progress()
+            call.author.note_progress()
             return added
 
         return checked

@@ -60,6 +60,11 @@ class Retirement {
     return (this.#waited = Promise.race([drained, sleep(waitMs, undefined, { ref: false })]));
   }
 
+  /** The core knows a retirement as a resignation until the stop reaches it. @param {string} reason - of a defeat */
+  explain(reason) {
+    return this.#waited && reason === 'resigned' ? 'stopped' : reason;
+  }
+
   releaseLease() {
     this.#releaseLease?.();
     this.#releaseLease = null;

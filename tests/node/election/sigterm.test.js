@@ -356,6 +356,14 @@ describe("the application's listener", () => {
     await assertEnd(await terminated(t, source), ['ready', 'last'], [0, null]);
   });
 
+  it('sees the reason `stopped`, also if the leadership ends before its stop()', async (t) => {
+    const source = program(`await election.whenLeader();
+      election.on('defeated', ({ reason }) => say(reason));
+      process.on('SIGTERM', () => election.setEligible(false).then(() => election.stop()));
+      say('ready');`);
+    await assertEnd(await terminated(t, source), ['ready', 'stopped'], [0, null]);
+  });
+
   it('leads again after start(), and then drains again', async (t) => {
     const source = program(`
       process.once('SIGTERM', async () => { ${EXITS} await election.start(); });

@@ -5,6 +5,7 @@
 #include "cli/run.h"
 
 #include "cli/http.h"
+#include "features/jobs/job_backend.h"
 #include "features/jobs/job_order.h"
 #include "features/jobs/jobs.h"
 #include "interrex_engine.h"
@@ -20,11 +21,6 @@
 /* -n looks this often for a sign of life of the record's holder, and waits this many timeouts for its
  * leadership to come back. */
 enum { LOOK_MS = 50, LOOK_UNHURRIED_MS = 500, REGAIN_TIMEOUTS = 3 };
-
-/* systemd signals the command together with this process, and the command may be the first to end. */
-enum { SIGNAL_GRACE_MS = 100 };
-
-/* ---- what happens ---------------------------------------------------------------------------- */
 
 static void tell(cli_runner *r, const char *what, const char *whom)
 {
@@ -146,7 +142,7 @@ static void take_keeper(cli_runner *r)
     irx__process_ended ended;
     int taken = r->keeper.fd < 0 ? 0 : irx__process_take(&r->keeper, &ended);
     if (taken > 0 && r->tick.once.retry && ended.status != 0 && !ended.told) {
-        const int64_t until_ns = irx__clock_boot_ns() + SIGNAL_GRACE_MS * MILLISECOND_NS;
+        const int64_t until_ns = irx__clock_boot_ns() + IRX__SIGNAL_GRACE_MS * MILLISECOND_NS;
         while (!r->leaving && irx__clock_boot_ns() < until_ns) {
             irx__signals_wait((irx__signals_fd[]){{.fd = -1}, {.fd = -1}}, until_ns);
             take_signals(r);

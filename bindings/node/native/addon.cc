@@ -1,6 +1,10 @@
 // The Node addon: the module that JavaScript loads, once per environment.
 #include "handle.h"
 
+extern "C" {
+#include "features/jobs/job_backend.h"
+}
+
 #include <memory>
 #include <string>
 #include <vector>
@@ -194,6 +198,7 @@ static Napi::Object Init(Napi::Env env, Napi::Object exports)
     Napi::Object defaults = Napi::Object::New(env);
     defaults.Set("grace", static_cast<double>(IRX_GRACE_DEFAULT_MS));
     defaults.Set("callTimeout", static_cast<double>(IRX_CALL_DEFAULT_MS));
+    defaults.Set("signalGrace", static_cast<double>(IRX__SIGNAL_GRACE_MS));
     exports.Set("defaults", defaults);
     Napi::Array options = Napi::Array::New(env);
     for (uint32_t i = 0; irx_option_at(i) != nullptr; i++) {

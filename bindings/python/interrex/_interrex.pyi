@@ -10,6 +10,7 @@ from interrex._types import Metrics, RawEvent, RawMember, RawToken, RawVersion
 
 VERSION: Final[str]
 FORKED: Final[str]  # the core's text for it
+SIGNAL_GRACE: Final[float]  # seconds
 
 _Labels: TypeAlias = tuple[str | None, str | None]
 

@@ -20,7 +20,7 @@ from typing import Any, TypeVar
 from interrex._common.background import LOGGER, until_closed
 from interrex._common.option_values import check_text, checked_number, with_value_errors
 from interrex._errors import InterrexError
-from interrex._interrex import count_sigterms
+from interrex._interrex import SIGNAL_GRACE, count_sigterms
 from interrex._jobs.ending import Ending, ending_of, watch_cancellation
 from interrex._jobs.options import JobOptions
 from interrex._member.job_abort import JobAbort, RunToken
@@ -34,7 +34,6 @@ R = TypeVar("R")
 
 _TICK_MAX = 2**53 - 1
 _NAME_MAX = 1024  # bytes
-_SIGNAL_GRACE_S = 0.1
 _BEFORE_START = Ending(Outcome.INTERRUPTED)
 
 
@@ -230,7 +229,7 @@ class Call(Work):
         except BaseException as error:
             try:
                 if self._may_precede_drain(error):
-                    threading.Event().wait(_SIGNAL_GRACE_S)
+                    threading.Event().wait(SIGNAL_GRACE)
             finally:
                 self._finish(error)
             raise
@@ -248,7 +247,7 @@ class Call(Work):
         except BaseException as error:
             try:
                 if self._may_precede_drain(error):
-                    await asyncio.sleep(_SIGNAL_GRACE_S)
+                    await asyncio.sleep(SIGNAL_GRACE)
             finally:
                 self._finish(error, is_cancelled=is_cancelled())
             raise

@@ -5,6 +5,7 @@
  * critical sections, so what is built with it asks for the global lock; what is built for a
  * free-threaded Python has them, and does without. */
 #include "binding.h"
+#include "features/jobs/job_backend.h"
 #include "medium/registry.h"
 #include "os/clock.h"
 
@@ -26,6 +27,9 @@ static int execute(PyObject *module)
     }
     if (failed == 0) {
         failed = PyModule_AddStringConstant(module, "FORKED", irx_error_text(IRX_EFORKED));
+    }
+    if (failed == 0) {
+        failed = add(module, "SIGNAL_GRACE", PyFloat_FromDouble(IRX__SIGNAL_GRACE_MS / 1000.0));
     }
     return failed;
 }

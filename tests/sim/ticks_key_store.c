@@ -110,9 +110,11 @@ static irx__item_status renew(stored_lock *lock, const irx__lock_batch *batch, i
 {
     irx_record *record = &lock->ledger.record;
     if (!irx_id_equal(record->session, batch->items->session) ||
-        !irx_id_equal(record->epoch, batch->epoch) || record->beat >= (uint64_t)batch->wall_ms) {
+        record->beat >= (uint64_t)batch->wall_ms) {
         return IRX__ITEM_FAILED;
     }
+    record->epoch = batch->epoch;
+    record->process = batch->process;
     record->beat = (uint64_t)batch->wall_ms;
     lock->ledger.renewed_ms = now_ms;
     return lock->table.count > 0 ? IRX__ITEM_CONTENDED : IRX__ITEM_DONE;

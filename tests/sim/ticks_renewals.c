@@ -93,6 +93,42 @@ static void it_outlasts_a_lost_answer_and_a_step_back_of_its_clock(void **state)
     assert_true(holds(holder));
 }
 
+static void it_outlasts_a_reset_and_a_restart_without_an_election(void **state)
+{
+    (void)state;
+    await_renewal();
+    holder->locks->holds_renewal = false;
+    reset_connection(holder);
+    run_for(2 * HEARTBEAT_MS);
+    w.locks->restarts++;
+    run_for(HEARTBEAT_MS / 2);
+    assert_int_equal(w.locks->ledger.record.epoch.lo, w.locks->restarts);
+    run_for(3 * TIMEOUT_MS);
+    assert_true(holds(holder) && !holder->locks->engine.running);
+}
+
+/* When the renewal after one that left at 0 is due, with the default pace. */
+static int64_t due_ms_after(int64_t round_trip_ms)
+{
+    irx__direct direct = {.state = IRX__DIRECT_HELD, .is_renewing = true, .until_ns = 14000 * MS};
+    const irx__direct_facts facts = {.now_ns = round_trip_ms * MS,
+                                     .wall_ns = round_trip_ms * MS,
+                                     .lease_ns = 15000 * MS,
+                                     .heartbeat_ns = 1000 * MS,
+                                     .options = &(irx_engine_options){},
+                                     .needs_no_row = true};
+    irx__direct_answer(&direct, &(irx__lock_item){.status = IRX__ITEM_DONE}, &facts, nullptr);
+    return direct.due_ns / MS;
+}
+
+static void a_slow_store_gets_fewer_renewals(void **state)
+{
+    (void)state;
+    assert_int_equal(due_ms_after(100), 1000);
+    assert_int_equal(due_ms_after(400), 2000);
+    assert_int_equal(due_ms_after(5000), 3000);
+}
+
 #define HELD(name) cmocka_unit_test_setup_teardown(name, begin_held, end_world)
 
 int run_lock_renewal_worlds(void)
@@ -105,6 +141,8 @@ int run_lock_renewal_worlds(void)
         HELD(a_late_answer_extends_it_from_the_sending),
         HELD(a_record_that_has_gone_ends_it_at_the_next_renewal),
         HELD(it_outlasts_a_lost_answer_and_a_step_back_of_its_clock),
+        HELD(it_outlasts_a_reset_and_a_restart_without_an_election),
+        cmocka_unit_test(a_slow_store_gets_fewer_renewals),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

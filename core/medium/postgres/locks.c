@@ -58,6 +58,7 @@ static void add_values(irx__pg_text *to, const irx_medium *medium, const irx__pg
         add_number(to, batch->wall_ms);
         add_array(to, medium, batch, NAME);
         add_array(to, medium, batch, SESSION);
+        add_text(to, irx__id_text(batch->process, digits));
         return;
     }
     add_number(to, batch->hold_ns);

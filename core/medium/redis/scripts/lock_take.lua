@@ -24,6 +24,15 @@ if is_plain and try('EXISTS', unpack(KEYS, 2)) == 0 then
     end
 end
 
+-- One lock, whose holder is subscribed to this very server. A refusal writes nothing, so it needs no identity.
+if is_plain and #KEYS == 3 then
+    local held = try('HMGET', KEYS[2], 'session', 'term', 'beat', 'hold', 'label', 'process', 'epoch', 'format')
+    if held[8] == '1' and held[7] == ARGV[2] and held[1] ~= '' and held[6] and
+        (try('PUBSUB', 'NUMSUB', ARGV[1] .. ':presence:' .. held[6])[2] or 0) > 0 then
+        return {ARGV[2], {unpack(held, 1, 6)}}
+    end
+end
+
 --#include lock_common.lua
 --#include lock_abandoned.lua
 

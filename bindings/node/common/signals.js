@@ -73,7 +73,7 @@ function onAbort(signal, callback) {
     callback();
     return () => {};
   }
-  if (signal instanceof Flag) return signal.add(callback);
+  if ('add' in signal) return signal.add(callback); // a Flag, perhaps of another copy of this package
   const callbacks = callbacksOf.get(signal) ?? new Set();
   if (!callbacksOf.has(signal)) {
     callbacksOf.set(signal, callbacks);

@@ -36,7 +36,7 @@ class CaughtUp {
     const ticket = this.#handle.whenCaughtUp();
     const waiters =
       this.#byTicket.get(ticket) ??
-      settledBy(this.#requests.wait(ticket, () => {}).finally(() => this.#byTicket.delete(ticket)));
+      settledBy(this.#requests.wait(ticket).finally(() => this.#byTicket.delete(ticket)));
     this.#byTicket.set(ticket, waiters);
     await waiters.wait(signal);
   }

@@ -29,14 +29,13 @@ class Requests {
   }
 
   /** For a request that the caller has made itself. */
-  wait(ticket, shape, outlastsStop = false) {
-    return new Promise((resolve, reject) => {
-      this.#waiting.set(ticket, {
-        resolve: (event) => resolve(shape(event)),
-        reject,
-        outlastsStop,
-      });
-    });
+  wait(ticket) {
+    return new Promise((resolve, reject) => this.add(ticket, { resolve, reject }));
+  }
+
+  /** Likewise, without a promise. The waiter has `resolve(event)`, `reject(error)` and perhaps `outlastsStop`. */
+  add(ticket, waiter) {
+    this.#waiting.set(ticket, waiter);
   }
 
   settle(event) {

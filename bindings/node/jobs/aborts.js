@@ -4,9 +4,10 @@
 const { InterrexError } = require('../common/error.js');
 const { LazyController } = require('../common/signals.js');
 const { Scope } = require('../election/leadership.js');
-const { RUN } = require('../supervision/current.js');
+const { RUN, runIn } = require('../supervision/current.js');
 
 /** @import { Leadership } from '../index.js' */
+/** @import { Frame } from '../supervision/current.js' */
 /** @typedef {{ onceAborted(ticket: number): { message: string, isAbandoned: boolean } | null }} AbortHandle */
 
 /** Unlike a Flag, it gives a leadership signals that can be read through a Proxy. */
@@ -33,21 +34,40 @@ class AbortableRun {
   /** @type {InterrexError | undefined} Why it was aborted. */
   reason;
   isAbandoned = false;
-  #abandon = () => {};
-  /** @type {Promise<void>} */
-  abandoned = new Promise((resolve) => (this.#abandon = resolve));
+  /** @type {PromiseWithResolvers<void> | undefined} */
+  #abandonment;
+  /** @type {((value?: unknown) => void) | undefined} Ends the wait for its function. */
+  #giveUp;
 
-  /** @param {AbortHandle} handle @param {number} ticket @param {Scope} scope */
-  constructor(handle, ticket, scope) {
+  /** @param {AbortHandle} handle @param {number} ticket @param {Scope} scope @param {Scope[]} idle - takes the scope back */
+  constructor(handle, ticket, scope, idle) {
     this.#handle = handle;
     this.ticket = ticket;
     this.scope = scope;
+    this.idle = idle;
     scope.leadership.token[RUN].run = this;
+  }
+
+  get abandoned() {
+    this.#abandonment ??= Promise.withResolvers();
+    if (this.isAbandoned) this.#abandonment.resolve();
+    return this.#abandonment.promise;
+  }
+
+  /** Settles as `fn` does, or resolves once the run is abandoned. @param {Frame} frame @param {(work: any) => unknown} fn */
+  call(frame, fn) {
+    const { promise, resolve, reject } = Promise.withResolvers();
+    this.#giveUp = resolve;
+    // The event loop may have stood still since the run was granted, for so long that its lock is gone.
+    if (!this.#handle?.onceAborted(this.ticket)?.isAbandoned)
+      runIn(frame, fn, frame.work).then(resolve, reject);
+    this.update();
+    return promise;
   }
 
   end() {
     this.update(); // its warning may still be queued
-    this.#handle = undefined;
+    this.#handle = this.#giveUp = undefined;
     // An idle scope must not keep the run's result alive.
     if (!this.isAbandoned) this.scope.leadership.token[RUN].run = undefined;
   }
@@ -57,7 +77,9 @@ class AbortableRun {
     if (!state) return;
     this.isAbandoned = state.isAbandoned;
     this.scope.abort((this.reason ??= new InterrexError(state.message, 'CANCELLED')));
-    if (state.isAbandoned) this.#abandon();
+    if (!state.isAbandoned) return;
+    this.#abandonment?.resolve();
+    this.#giveUp?.();
   }
 }
 
@@ -83,44 +105,22 @@ class Aborts {
     if (code === 'CANCELLED' || code === 'OVERFLOW') for (const run of this.#runs) run.update();
   }
 
-  /**
-   * Settles as `fn` does, except that an aborted run rejects with the reason, and an abandoned one does so at once.
-   *
-   * @param {string} job @param {number} ticket @param {Leadership} leadership
-   * @param {(run: AbortableRun) => Promise<unknown>} fn
-   */
-  async watch(job, ticket, leadership, fn) {
-    const idle = this.#idleScopes(job, leadership);
-    const run = new AbortableRun(this.#handle, ticket, idle.pop() ?? scopeOfRuns(leadership));
+  /** @param {string} job @param {number} ticket @param {Leadership} leadership */
+  begin(job, ticket, leadership) {
+    const idle = this.#idle.getOrInsertComputed(leadership, () => new Map()).getOrInsert(job, []);
+    const run = new AbortableRun(this.#handle, ticket, idle.pop() ?? scopeOfRuns(leadership), idle);
     this.#runs.add(run);
-    const end = () => {
-      run.end();
-      this.#runs.delete(run);
-      if (!run.reason) idle.push(run.scope);
-      return run.reason;
-    };
-    let value;
-    try {
-      // The event loop may have stood still since the run was granted, for so long that its lock is gone.
-      const result = this.#handle.onceAborted(ticket)?.isAbandoned ? undefined : fn(run);
-      run.update();
-      value = await Promise.race([result, run.abandoned]);
-    } catch (/** @type {any} */ error) {
-      const reason = end();
-      if (reason && error !== reason && error?.cause !== reason) reason.cause = error;
-      throw reason ?? error;
-    }
-    if (end()) throw run.reason;
-    return value;
+    return run;
   }
 
-  /** @param {string} job @param {Leadership} leadership @returns {Scope[]} */
-  #idleScopes(job, leadership) {
-    const byJob = this.#idle.get(leadership) ?? new Map();
-    this.#idle.set(leadership, byJob);
-    if (!byJob.has(job)) byJob.set(job, []);
-    return byJob.get(job);
+  /** Returns why it was aborted, if it was. It may be called again. @param {AbortableRun} run */
+  end(run) {
+    if (this.#runs.delete(run)) {
+      run.end();
+      if (!run.reason) run.idle.push(run.scope);
+    }
+    return run.reason;
   }
 }
 
-module.exports = { Aborts };
+module.exports = { AbortableRun, Aborts };

@@ -20,7 +20,7 @@ const { shown } = require('../common/values.js');
 
 /** @import { ErrorHook } from '../supervision/error-hook.js' */
 /** @import { Election, EveryCronOptions, JobRun, PeriodicJob } from '../index.js' */
-/** @import { ScheduledJob } from '../internal.js' */
+/** @import { Calendar, JobPolicy, ScheduledJob, Ticks } from '../internal.js' */
 
 const JOB_NAME_RULE = `a string of 1 to ${native.limits.jobName} bytes, without control characters`;
 
@@ -37,8 +37,51 @@ function isJobName(job) {
   return isText && Buffer.byteLength(job) <= native.limits.jobName;
 }
 
+/** @implements {ScheduledJob} */
+class Job {
+  #fn;
+  #reporter;
+
+  /**
+   * @param {ScheduleTable<Job>} table @param {Periods} reporter @param {string} name @param {Calendar} calendar
+   * @param {(run: JobRun) => unknown} fn @param {JobPolicy} policy
+   */
+  constructor(table, reporter, name, calendar, fn, policy) {
+    this.#fn = fn;
+    this.#reporter = reporter;
+    this.name = name;
+    this.timer = new TickTimer(calendar);
+    this.ticks = new TickPlanner(table, this, policy);
+  }
+
+  start() {
+    const fire = (/** @type {Ticks} */ due) =>
+      this.ticks.fire(this.timer.calendar, due).catch((error) => this.refused(error));
+    outsideWork(() => this.ticks.declare(this.timer.start(fire)));
+  }
+
+  calendar() {
+    return this.timer.isActive ? this.timer.calendar : undefined;
+  }
+
+  /** @param {JobRun} run */
+  run(run) {
+    return this.#fn.call(undefined, run);
+  }
+
+  /** @param {string} story @param {unknown} error */
+  failed(story, error) {
+    this.#reporter.failed(story, error);
+  }
+
+  /** @param {unknown} error */
+  refused(error) {
+    this.#reporter.refused(this.name, error);
+  }
+}
+
 class Periods {
-  /** @type {ScheduleTable<{ timer: TickTimer, ticks: TickPlanner, start(): void }> | undefined} From the first job on. */
+  /** @type {ScheduleTable<Job> | undefined} From the first job on. */
   #table;
   #isStarted = false;
   #reminder;
@@ -60,7 +103,6 @@ class Periods {
   /** @param {string} job @param {unknown} schedule @param {(run: JobRun) => unknown} fn @param {EveryCronOptions} options @returns {PeriodicJob} */
   add(job, schedule, fn, options) {
     const { calendar, ...policy } = this.#plan(job, schedule, options);
-    const timer = new TickTimer(calendar);
     checkFunction(fn, 'every');
     const problem = unclearRepetition(policy);
     if (problem) throw argumentError(`job ${shown(job)}: ${problem}`, 'ERR_INVALID_ARG_VALUE');
@@ -69,36 +111,25 @@ class Periods {
       const message = `every() already has a job named ${shown(job)}: stop it first, or use another name`;
       throw argumentError(message, 'ERR_INVALID_ARG_VALUE');
     }
-    /** @type {ScheduledJob} */
-    const scheduled = {
-      name: job,
-      calendar: () => (timer.isActive ? calendar : undefined),
-      run: (run) => fn(run),
-      failed: (story, error) =>
-        tell(this.#election, 'error', failure(story, error, 'HANDLER_FAILED')),
-      refused: (error) => this.#report(job, error),
-    };
-    const ticks = new TickPlanner(this.#table, scheduled, policy);
-    const start = () => {
-      const from = timer.start((due) => ticks.fire(calendar, due).catch(scheduled.refused));
-      ticks.declare(from);
-    };
-    jobs.set(job, { timer, ticks, start });
-    if (this.#isStarted) outsideWork(start);
+    const added = new Job(this.#table, this, job, calendar, fn, policy);
+    jobs.set(job, added);
+    if (this.#isStarted) added.start();
     this.#reminder.begin();
-    const stop = () => {
-      if (jobs.get(job)?.ticks !== ticks) return;
-      jobs.delete(job);
-      timer.stop();
-      ticks.withdraw();
-    };
-    return { name: job, stop };
+    return { name: job, stop: this.#remove.bind(this, added) };
+  }
+
+  /** @param {Job} job */
+  #remove(job) {
+    if (this.#table?.jobs.get(job.name) !== job) return;
+    this.#table.jobs.delete(job.name);
+    job.timer.stop();
+    job.ticks.withdraw();
   }
 
   start() {
     this.#isStarted = true;
     this.#reminder.end();
-    this.#table?.jobs.forEach(({ start }) => outsideWork(start));
+    this.#table?.jobs.forEach((job) => job.start());
   }
 
   /** The jobs are not withdrawn: the next leader needs their schedules to find missed ticks. */
@@ -141,8 +172,13 @@ class Periods {
     return new Period(period, offset(period, 'the period'));
   }
 
+  /** @param {string} story @param {unknown} error */
+  failed(story, error) {
+    tell(this.#election, 'error', failure(story, error, 'HANDLER_FAILED'));
+  }
+
   /** @param {string} job @param {any} error */
-  #report(job, error) {
+  refused(job, error) {
     this.#onError(error, 'job', job);
     const code = error instanceof InterrexError ? error.code : 'SYSTEM';
     const story = `job ${shown(job)} cannot run`;

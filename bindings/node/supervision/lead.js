@@ -36,7 +36,7 @@ function isLazy(value) {
 }
 
 async function settle(fn, argument, frame = frameOf(argument)) {
-  return checkResult(await runIn(frame, () => fn(argument)));
+  return checkResult(await runIn(frame, fn, argument));
 }
 
 function checkResult(value) {

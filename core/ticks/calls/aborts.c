@@ -95,12 +95,10 @@ static void abandon(irx__ticks *ticks, irx__run *run)
 
 void irx__aborts_advance(irx__ticks *ticks, irx__job *job)
 {
-    size_t left = job->running;
-    for (irx__run *run = irx__first_run(job); run && left > 0; run = irx__next_run(run)) {
+    for (irx__run *run = irx__first_run(job); run; run = irx__next_run(run)) {
         if (run->state != IRX__RUN_RUNNING) {
             continue;
         }
-        left--;
         if (!run->abort.is_asked) {
             begin_if_due(ticks, run);
         }

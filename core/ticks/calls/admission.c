@@ -141,7 +141,6 @@ static void admit_run(irx__ticks *ticks, irx__run *run, const irx_once_request *
     }
     run->kept.is_on = once->mode == IRX_ONCE_KEEP;
     run->kept.until_ms = run->kept.is_on ? run->call.deadline_ms : 0;
-    run->call.job->has_kept = run->call.job->has_kept || run->kept.is_on;
     irx__run_admit(ticks, run, now_ms);
 }
 

@@ -43,7 +43,6 @@ bool irx__call_await(irx__ticks *ticks, irx__call *call, irx__change change, con
         return false;
     }
     call->is_written = call->is_written || change == IRX__CHANGE_STAGED;
-    call->job->has_written = call->job->has_written || call->is_written;
     return true;
 }
 

@@ -48,7 +48,7 @@ static void expire_all(irx__ticks *ticks, const irx__job *job)
 /* A job can advance twice in one step, and its record may be tentative by then. */
 static bool has_staged_call(const irx__job *job)
 {
-    const irx__call *call = job->has_written ? job->calls.first : nullptr;
+    const irx__call *call = job->calls.first;
     while (call && !call->is_written) {
         call = call->next;
     }
@@ -93,9 +93,7 @@ void irx__jobs_written(irx__ticks *ticks, const irx__job_list *jobs, bool confir
         if (job->calls.first) {
             irx__job_wake(ticks, job);
         }
-        irx__call *first = job->has_written ? job->calls.first : nullptr;
-        job->has_written = false;
-        for (irx__call *call = first, *next; call; call = next) {
+        for (irx__call *call = job->calls.first, *next; call; call = next) {
             next = call->next;
             const bool was_written = call->is_written;
             call->is_written = false;

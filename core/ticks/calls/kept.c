@@ -57,9 +57,6 @@ void irx__run_wake(irx__ticks *ticks, const irx__run *run, int64_t now_ms)
 void irx__kept_advance(irx__ticks *ticks, irx__job *job)
 {
     const irx__tick_facts *facts = &ticks->facts;
-    if (!job->has_kept) {
-        return;
-    }
     ticks->retrying_jobs -= job->keeps_retries;
     const size_t share =
         IRX__RULE(TICK_KEPT_EARLIER) ? EARLIER_MAX / (ticks->retrying_jobs + 1) : 0;

@@ -86,16 +86,9 @@ static bool step_waiting(irx__ticks *ticks, irx__run *run, bool is_behind)
 
 /* ---- running --------------------------------------------------------------------------------- */
 
-static void set_state(irx__run *run, irx__run_state state)
-{
-    run->call.job->running -= run->state == IRX__RUN_RUNNING;
-    run->call.job->running += state == IRX__RUN_RUNNING;
-    run->state = state;
-}
-
 static void begin(irx__ticks *ticks, irx__run *run)
 {
-    set_state(run, IRX__RUN_RUNNING);
+    run->state = IRX__RUN_RUNNING;
     run->start.began_ms = ticks->facts.now_ms;
     run->start.last_success = irx__last_success(&run->call.job->record);
     irx__call_set_busy(ticks, &run->call, true);
@@ -120,7 +113,7 @@ static void end(irx__ticks *ticks, irx__run *run, irx_job_outcome outcome, int64
     irx__holdup_note_end(ticks, run);
     run->end.is_finished = outcome != IRX_JOB_INTERRUPTED && IRX__RULE(TICK_END_STANDS);
     run->grace.is_suspended = false;
-    set_state(run, IRX__RUN_ENDING);
+    run->state = IRX__RUN_ENDING;
     const bool is_capped = run->end.is_finished && call->grace_ms > IRX_GRACE_DEFAULT_MS;
     call->deadline_ms = now_ms + (is_capped ? IRX_GRACE_DEFAULT_MS : call->grace_ms);
     irx__call_needs_pages(ticks, call, false);
@@ -146,7 +139,7 @@ int irx__run_end_as(irx__ticks *ticks, irx__run *run, irx_job_outcome outcome, b
     irx__crowd_leave(run);
     irx__takeover_note_end(run, facts->now_ms);
     if (outcome == IRX_JOB_NONE) { /* its grant may have crossed the withdrawal */
-        set_state(run, run->due.schedule && !run->abort.is_asked ? IRX__RUN_WAITING : run->state);
+        run->state = run->due.schedule && !run->abort.is_asked ? IRX__RUN_WAITING : run->state;
         outcome = IRX_JOB_INTERRUPTED;
     }
     outcome = irx__end_outcome(run, outcome, is_complete, facts, &run->end.is_exempt);

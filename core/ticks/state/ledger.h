@@ -74,10 +74,6 @@ struct irx__job {
     int64_t compare_at_ms;    /* 0: they were not seen to differ */
     bool has_differed;        /* a difference was reported */
     int64_t gathers_until_ms; /* when it stops waiting for newer ticks; 0: it has no backlog */
-    /* These spare a step its walks through a backlog. */
-    bool has_kept;      /* a run may have been kept */
-    bool has_written;   /* a call may be is_written */
-    size_t running;     /* runs in that state */
     bool keeps_retries; /* it counts among `retrying_jobs` */
     irx__gap timed_out; /* the ticks that have timed out here since its last recorded one */
     int64_t

@@ -61,8 +61,6 @@ void irx__call_free(irx__ticks *ticks, irx__call *call)
     }
     *link = call->next_in_bucket;
     IRX__QUEUE_REMOVE(&call->job->calls, call);
-    call->job->running -=
-        call->kind == IRX__CALL_RUN && ((irx__run *)call)->state == IRX__RUN_RUNNING;
     ticks->call_count--;
     irx__call_needs_pages(ticks, call, false);
     irx__call_set_busy(ticks, call, false);

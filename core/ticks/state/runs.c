@@ -76,7 +76,11 @@ bool irx__run_is_recorded_as_manual(const irx__run *run)
 
 bool irx__job_runs_here(const irx__job *job)
 {
-    return job->running > 0;
+    const irx__run *run = irx__first_run(job);
+    while (run && run->state != IRX__RUN_RUNNING) {
+        run = irx__next_run(run);
+    }
+    return run;
 }
 
 bool irx__job_has_waiting_tick(const irx__job *job)

@@ -124,6 +124,20 @@ static void grace_limits_a_backlog_that_can_only_grow(void **state)
     assert_in_range(waiting_after(200, 2000, 3000), 1, 12);
 }
 
+static void ticks_that_rest_are_not_asked_for_again(void **state)
+{
+    (void)state;
+    const request *plan = ASK_AS(WAIT, AT(0), .mode = IRX_ONCE_SCHEDULE);
+    const request *first = ASK_AS(WAIT, AT(0));
+    for (int second = 1; second < 20; second++) {
+        pass_time(1000);
+        ASK_AS(WAIT, AT(second));
+    }
+    const bool was_open = plan->is_open;
+    end_request(first, IRX_JOB_DONE);
+    assert_true(was_open && plan->is_open && has_started(first + 1, 1));
+}
+
 static void with_skip_a_backlog_of_any_length_costs_one_write(void **state)
 {
     (void)state;
@@ -162,6 +176,7 @@ int run_backlog_cases(void)
         CASE(a_blocked_application_is_given_no_further_tick),
         CASE(a_job_keeps_up_with_a_distant_store),
         CASE(grace_limits_a_backlog_that_can_only_grow),
+        CASE(ticks_that_rest_are_not_asked_for_again),
         CASE(with_skip_a_backlog_of_any_length_costs_one_write),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

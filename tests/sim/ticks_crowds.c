@@ -115,6 +115,44 @@ static void a_crowd_is_answered_by_the_record_a_withdrawal_or_a_stop(void **stat
     assert_true(has_failed(asked[COUNT], IRX_ESTOPPED, "") && !irx__ticks_has_calls(f.ticks));
 }
 
+/* ---- the far end of a backlog ---------------------------------------------------------------- */
+
+enum { BACKLOG = 50 };
+
+static void ask_behind_a_run(void)
+{
+    for (int tick = 1; tick <= BACKLOG; tick++) {
+        asked[tick] = ASK_AS(WAIT, .tick = tick);
+    }
+}
+
+static void a_backlog_rests_and_runs_in_order(void **state)
+{
+    (void)state;
+    ask_behind_a_run();
+    for (int tick = 1; tick <= BACKLOG; tick++) {
+        assert_in_range(count_queued(), 1, 5);
+        pass_time(IRX_GRACE_DEFAULT_MS);
+        expect_runs(tick, tick);
+    }
+    assert_false(irx__ticks_has_calls(f.ticks));
+}
+
+static void a_resting_tick_is_answered_by_a_withdrawal_a_pause_or_a_stop(void **state)
+{
+    ask_behind_a_run();
+    end_request(asked[BACKLOG - 1], IRX_JOB_NONE);
+    assert_true(!asked[BACKLOG - 1]->is_open && asked[BACKLOG]->is_open);
+    set_page("{'a':{'outcome':'running','tick':1,'term':5,'paused':1}}");
+    assert_true(is_declined(asked[BACKLOG]));
+    end_case(state);
+    begin_case(state);
+    ask_behind_a_run();
+    f.facts.is_stopping = true;
+    advance();
+    assert_true(has_failed(asked[BACKLOG], IRX_ESTOPPED, ""));
+}
+
 int run_crowd_cases(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -123,6 +161,8 @@ int run_crowd_cases(void)
         CASE(with_skip_the_newest_of_a_crowd_runs),
         CASE(a_scheduler_s_later_tick_does_not_pass_a_crowd),
         CASE(a_crowd_times_out_together),
+        CASE(a_backlog_rests_and_runs_in_order),
+        CASE(a_resting_tick_is_answered_by_a_withdrawal_a_pause_or_a_stop),
         CASE(the_wait_for_a_lease_does_not_count_for_a_crowd),
         CASE(a_crowd_is_answered_by_the_record_a_withdrawal_or_a_stop),
     };

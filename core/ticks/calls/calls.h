@@ -35,6 +35,11 @@ void irx__crowd_note_waits(irx__job *job);
 /* Has the queue room for a run of the crowd? */
 bool irx__crowd_can_move(const irx__job *job);
 
+/* ---- rest.c: the far end of a backlog, which no step visits either --------------------------- */
+
+void irx__rest_begin_step(const irx__ticks *ticks, irx__job *job);
+void irx__rest_end_step(irx__ticks *ticks, irx__job *job);
+
 /* ---- kept.c: runs that wait while their election is stopped ---------------------------------- */
 
 /* A run was added or ended. */

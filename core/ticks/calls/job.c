@@ -57,6 +57,7 @@ static bool has_staged_call(const irx__job *job)
 
 void irx__job_advance(irx__ticks *ticks, irx__job *job)
 {
+    irx__rest_begin_step(ticks, job);
     irx__schedule_check(ticks, job);
     irx__crowd_disperse(ticks, job);
     irx__kept_advance(ticks, job);
@@ -77,6 +78,7 @@ void irx__job_advance(irx__ticks *ticks, irx__job *job)
     }
     irx__crowd_note_waits(job);
     expire_all(ticks, job);
+    irx__rest_end_step(ticks, job);
     if (irx__crowd_can_move(job)) {
         irx__job_wake(ticks, job); /* in this step, and it may still need its lock */
     } else {

@@ -136,6 +136,9 @@ int irx__run_end_as(irx__ticks *ticks, irx__run *run, irx_job_outcome outcome, b
     if (run->state == IRX__RUN_ENDING) {
         return IRX_ESTATE;
     }
+    if (run->state == IRX__RUN_WAITING) {
+        irx__calls_rouse(run->call.job);
+    }
     irx__crowd_leave(run);
     irx__takeover_note_end(run, facts->now_ms);
     if (outcome == IRX_JOB_NONE) { /* its grant may have crossed the withdrawal */

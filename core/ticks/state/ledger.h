@@ -74,8 +74,8 @@ struct irx__job {
     int64_t compare_at_ms;    /* 0: they were not seen to differ */
     bool has_differed;        /* a difference was reported */
     int64_t gathers_until_ms; /* when it stops waiting for newer ticks; 0: it has no backlog */
-    bool keeps_retries; /* it counts among `retrying_jobs` */
-    irx__gap timed_out; /* the ticks that have timed out here since its last recorded one */
+    bool keeps_retries;       /* it counts among `retrying_jobs` */
+    irx__gap timed_out;       /* the ticks that have timed out here since its last recorded one */
     int64_t
         timed_out_next;   /* the tick after those, if they had no record to be counted by; else 0 */
     bool is_renamed;      /* a former name was reported */
@@ -92,6 +92,7 @@ struct irx__job {
     } cancelled; /* its last call that was cancelled while the leader lacked the job */
     int64_t notes_queue_at_ms; /* when the record's `queued` may be written again */
     irx__call_list calls;
+    irx__call_list resting; /* the end of that queue, while calls/rest.c spares the steps it */
     struct {
         irx__call_list calls;  /* waiting runs that follow those in the queue */
         int64_t grace_from_ms; /* these two as for the queue's last run */

@@ -29,10 +29,21 @@ void irx__call_insert(irx__call_list *list, irx__call *before, irx__call *call)
     *(call->next ? &call->next->previous : &list->last) = call;
 }
 
+void irx__calls_rouse(irx__job *job)
+{
+    if (job->resting.first) {
+        job->resting.first->previous = job->calls.last;
+        *(job->calls.last ? &job->calls.last->next : &job->calls.first) = job->resting.first;
+        job->calls.last = job->resting.last;
+        job->resting = (irx__call_list){};
+    }
+}
+
 /* Ticks that pile up during a failover have to run oldest first: a later one would cover them. */
 void irx__call_enqueue(irx__call *call, int64_t position)
 {
     irx__job *job = call->job;
+    irx__calls_rouse(job);
     irx__call *before = job->calls.last;
     while (before && before->position > position && IRX__RULE(TICK_ORDER)) {
         before = before->previous;

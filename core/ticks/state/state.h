@@ -65,6 +65,8 @@ void irx__call_add(irx__ticks *ticks, irx__call *call);
 irx__call *irx__call_find(const irx__ticks *ticks, uint64_t ticket);
 /* Puts it behind `before`, or with null first. */
 void irx__call_insert(irx__call_list *list, irx__call *before, irx__call *call);
+/* Puts the job's resting runs back in its queue. */
+void irx__calls_rouse(irx__job *job);
 /* Puts it behind the job's calls of this and all lower positions. */
 void irx__call_enqueue(irx__call *call, int64_t position);
 void irx__call_needs_pages(irx__ticks *ticks, irx__call *call, bool needs);

@@ -44,7 +44,6 @@ EXPIRY_DATED            -
 EXPIRY_FAST_ONLY        -
 EXPIRY_KNOWN            -
 EXPIRY_KNOWN_CLOCKS     -
-EXPIRY_KNOWN_GLANCES    bounds,liveness     lease  fast steady,clocks     5000  0
 EXPIRY_SINCE_SIGHT      -
 EXPIRY_SINCE_BEATS      exclusion           lease  fast network,steady,clocks 5000 0
 EXPIRY_SINCE_STILL      -

@@ -63,11 +63,16 @@ int64_t irx__next_poll(irx_engine *e, bool knows_expiry)
     const bool is_unnotified =
         (e->is_lock && irx__rows_outlast(e) && irx_id_none(e->process) && IRX__RULE(LOCK_POLLS)) ||
         (e->overtakes && !irx__claimable_format(e) && IRX__RULE(FORMAT_REPAIR));
-    const int64_t usual_ns = knows_expiry ? e->options.timeout_ns : poll_interval(e);
     const bool is_rare = e->reads_rarely && !e->options.candidate && !irx_id_none(e->process);
+    if (knows_expiry &&
+        !is_unnotified) { /* within the known lease, and with the process's others */
+        const int64_t step_ns =
+            (is_rare ? 4 : 1) * (e->options.timeout_ns - e->options.heartbeat_ns);
+        return on_grid(e, e->now_ns + step_ns, step_ns, e->options.phase_ns);
+    }
     const int64_t interval_ns = is_unnotified ? e->options.heartbeat_ns
                                 : is_rare     ? 4 * e->options.timeout_ns
-                                              : usual_ns;
+                                              : poll_interval(e);
     int64_t spread = interval_ns / 5;
     int64_t draw = (int64_t)(irx__random_next(e) % (uint64_t)(spread + 1));
     int64_t at_ns = e->now_ns + interval_ns - spread / 2 + draw;

@@ -255,7 +255,7 @@ static unsigned stand_by(int ms, int64_t holder_ahead_ms, bool is_first)
 
 static void steady_standbys_read_rarely(void **state)
 {
-    assert_in_range(stand_by(150000, 0, true), 55, 70);
+    assert_in_range(stand_by(150000, 0, true), 9, 11);
     assert_int_equal(claims, 0);
     teardown(state);
     setup(state);
@@ -329,8 +329,10 @@ static void the_first_does_even_if_a_clock_steps_near_the_crash(void **state)
                 const int before_ms = run(8000);
                 d->wall_ns += is_holders ? 0 : STEPS_MS[i] * MS;
                 store_ahead_ms = is_holders ? 0 : -STEPS_MS[i];
+                /* A holder that dies at once cannot announce its step. */
+                const int64_t unannounced_ms = is_holders && STEPS_MS[i] > 0 ? STEPS_MS[i] : 0;
                 assert_in_range(before_ms + run(3 * LEASE_MS), LEASE_MS,
-                                LEASE_MS + 3 * HEARTBEAT_MS);
+                                LEASE_MS + 3 * HEARTBEAT_MS + unannounced_ms);
             }
         }
     }

@@ -178,15 +178,15 @@ static int64_t lag_ns(const sim_world *w)
            2 * SIM_ROUND_TRIP_NS;
 }
 
-/* A steady standby may glance more rarely. It then has to keep the promise, however its clock has stepped. */
+/* A steady standby may do without glances. It then has to keep the promise, however its clock has stepped. */
 static bool may_know_expiry(const sim_world *w, int leader)
 {
     return w->plan->has_clocks && w->plan->takeover == IRX_TAKEOVER_FAST &&
            w->members[leader].is_steady;
 }
 
-/* Some standby has seen a renewal within the last heartbeat, give or take the lag. One that glances
- * rarely is judged by its last read, since a poll may have shown it the same renewal before. */
+/* Some standby has seen a renewal within the last heartbeat, give or take the lag. One that knows the
+ * expiry has read within the lease. */
 static void check_glances(sim_world *w, int leader)
 {
     const bool is_rare = may_know_expiry(w, leader);
@@ -201,7 +201,7 @@ static void check_glances(sim_world *w, int leader)
         }
     }
     const int64_t heartbeat_ns = w->plan->heartbeat_ms * SIM_MS;
-    if (has_glances(w) && age_ns > (is_rare ? 3 * heartbeat_ns : heartbeat_ns + lag_ns(w))) {
+    if (has_glances(w) && age_ns > (is_rare ? longest_timeout_ns(w) : heartbeat_ns + lag_ns(w))) {
         sim_fail(w, SIM_INV_BOUNDS, "no standby has seen a renewal of member %d for %lld ms",
                  leader + 1, (long long)(age_ns / SIM_MS));
     }

@@ -232,6 +232,7 @@ static bool may_be_batched(const irx_op *op)
     switch (op->kind) {
     case IRX_OP_RENEW:
     case IRX_OP_STRIKE: return true;
+    case IRX_OP_READ: return op->routine && !op->beat_only && irx__session_is_steady(op->session);
     case IRX_OP_CREATE:
     case IRX_OP_CLAIM:
     case IRX_OP_RELEASE:

@@ -98,6 +98,7 @@ static bool send_together(irx_medium *medium, irx__redis_op *const *requests, si
     for (size_t i = 0; i < count; i++) {
         write_call(&calls[i], medium, requests[i]);
         requests[i]->is_batched = true;
+        requests[i]->is_poll = false;
         if (requests[i]->op.deadline_ns < deadline_ns) {
             deadline_ns = requests[i]->op.deadline_ns;
         }

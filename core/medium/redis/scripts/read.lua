@@ -6,9 +6,9 @@
 --#include identity.lua
 --#include members.lua
 --#include copy.lua
+--#include batch.lua
 
-return run(function()
-    local epoch = present_epoch()
+return run_each(function(epoch)
     if epoch ~= ARGV[2] then
         return answer_with_members('EPOCH', epoch, 0, ARGV[5], ARGV[6], ARGV[7])
     end

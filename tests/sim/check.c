@@ -205,13 +205,14 @@ static void excuse_earlier(sim_world *w, const irx_op *op)
 }
 
 /* Under `fast` two may lead in two cases: the store itself saw the holder's presence end, under the
- * epoch of the record; or the record was lost, and the claimant never saw life under this name. */
+ * epoch of the record; or the record was lost, and the claimant never saw life under this name.
+ * A fenced holder may be replaced early within its epoch. */
 static bool fast_allows(const sim_world *w, int who, const irx_op *op, const irx_record *before)
 {
     if (w->plan->takeover != IRX_TAKEOVER_FAST) {
         return false;
     }
-    if (op->kind == IRX_OP_CLAIM_IF_GONE) {
+    if (op->kind == IRX_OP_CLAIM_IF_GONE || (w->plan->is_fenced && before->term > 0)) {
         return irx_id_equal(before->epoch, w->epoch);
     }
     return before->term == 0 && !w->members[who].life_seen;

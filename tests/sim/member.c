@@ -309,6 +309,7 @@ void sim_member_open(sim_world *w, int who)
     if (m->is_steady) {
         irx__engine_make_steady(m->engine);
     }
+    irx__engine_set_fenced(m->engine, w->plan->is_fenced);
     if (w->plan->glances) {
         irx__engine_enable_glances(m->engine);
     }

@@ -71,6 +71,9 @@ void sim_plan_print(const sim_plan *plan, FILE *file)
     if (plan->stall_limit_ms != 0) {
         fprintf(file, "stall_limit %lld\n", (long long)plan->stall_limit_ms);
     }
+    if (plan->is_fenced) {
+        fprintf(file, "fenced\n");
+    }
     if (plan->glances) {
         fprintf(file, "glances\n");
     }
@@ -157,6 +160,8 @@ bool sim_head_parse(const char *line, sim_plan *plan)
         plan->heartbeat_ms = number;
     } else if (strcmp(word, "stall_limit") == 0) {
         plan->stall_limit_ms = number;
+    } else if (strcmp(word, "fenced") == 0) {
+        plan->is_fenced = true;
     } else if (strcmp(word, "glances") == 0) {
         plan->glances = true;
     } else if (strcmp(word, "clocks") == 0) {

@@ -104,8 +104,9 @@ typedef struct sim_plan {
     irx_takeover takeover;
     uint32_t drift_ppm; /* what members count with */
     int64_t heartbeat_ms;
-    bool glances;                        /* the first standby reads each renewal */
-    int64_t stall_limit_ms;              /* 0: none */
+    bool glances;           /* the first standby reads each renewal */
+    bool is_fenced;         /* as a feed: two may lead, and only the fence tells them apart */
+    int64_t stall_limit_ms; /* 0: none */
     int64_t timeout_ms[SIM_MEMBERS_MAX]; /* differ where settings are being changed */
     int64_t rate_ppm[SIM_MEMBERS_MAX];   /* what clocks do, within the drift */
     int64_t start_ms[SIM_MEMBERS_MAX];

@@ -14,7 +14,7 @@ const CONNECTING = ['close', 'reconnecting', 'connecting', 'connect'];
 const SILENT_MS = 3000;
 const SPARE_ANSWER_MS = 10_000;
 /** Longer than an idle feed waits between two reads. */
-const SPARE_IDLE_MS = 6000;
+const SPARE_IDLE_MS = 18_000;
 const RETRY_MS = 1000;
 const SPARE_SETTINGS = {
   retryStrategy: null,

@@ -44,9 +44,13 @@ const TURN_BYTES = BATCH_BYTES / BATCH_MAX;
 const IDLE_POLL_MS = 1000;
 const FULL_POLL_MS = 100;
 /** An idle feed looks for a seek or a loss of data ever more rarely, but after so many reviews at most. */
-const REVIEWS_PER_READ_MAX = 4;
+const REVIEWS_PER_READ_MAX = 16;
 /** How long an aborted source has to end. */
 const CLOSE_MS = 1000;
+
+/** After 1, 2, 4 and 8 idle reviews too. @param {number} reviews */
+const isReadDue = (reviews) =>
+  REVIEWS_PER_READ_MAX % reviews === 0 || reviews % REVIEWS_PER_READ_MAX === 0;
 
 const emptyBatch = () => ({ entries: /** @type {Entry[]} */ ([]), jobs: 0, bytes: 0, at: NaN });
 
@@ -269,7 +273,7 @@ class Transfer {
         return 'ended';
       }
       if (this.#batch.entries.length > 0 || isFull) this.#reviews = 0;
-      else if (++this.#reviews > 2 && this.#reviews % REVIEWS_PER_READ_MAX !== 0) continue;
+      else if (!isReadDue(++this.#reviews)) continue;
       if (!(await this.#exchange())) return 'moved';
       report.noteRunning();
       this.#wakeReader();

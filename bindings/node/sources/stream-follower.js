@@ -13,7 +13,7 @@ const rules = require('./stream-position.js');
 /** @typedef {{ cursor: Cursor, digest: string, page: Page }} Found The end of a run of delivered entries, and the page after it. */
 
 /** A new entry ends a wait at once, so an idle stream needs few. A page only shows that it was replaced. */
-const WAIT_MAX_MS = 4000;
+const WAIT_MAX_MS = 8000;
 const WAITS_PER_PAGE_MAX = 4;
 
 class StreamFollower {
@@ -96,9 +96,9 @@ class StreamFollower {
   /** After an empty page, resolves when the next one is worth reading. */
   async awaitNews() {
     const limitMs = (progressTimeouts.get(this.#context.leadership) ?? Infinity) / 3;
-    const pages = ++this.#emptyPages;
-    const ms = Math.max(Math.floor(Math.min(pages * IDLE_MS, WAIT_MAX_MS, limitMs)), IDLE_MS);
-    const waits = pages * IDLE_MS > WAIT_MAX_MS ? WAITS_PER_PAGE_MAX : 1;
+    const idleMs = 2 ** this.#emptyPages++ * IDLE_MS;
+    const ms = Math.max(Math.floor(Math.min(idleMs, WAIT_MAX_MS, limitMs)), IDLE_MS);
+    const waits = idleMs > WAIT_MAX_MS ? WAITS_PER_PAGE_MAX : 1;
     for (let done = 0; done < waits; done++) if (await this.#wait(this.id, ms)) return;
   }
 

@@ -34,7 +34,7 @@ const EARLIER_PAGES = 23;
 /** After an upgrade, all feeds read their history at once, so they share one page's size. Smaller parts would take too long. */
 const SHARES_MAX = 10;
 /** A former primary goes on answering reads, even if it no longer follows the new one. */
-const ROLE_CHECK_MS = 5000;
+const ROLE_CHECK_MS = 10_000;
 /** The source sets the time limits and the feed reconnects. A replica that lags would seem to have gone back. */
 const SETTINGS = {
   keyPrefix: '',

@@ -39,7 +39,7 @@ _TURN_ITEMS = 100
 _SEND_TURNS = 4  # of the event loop, within which redis-py sends on an open connection
 IDLE_POLL_S = 1.0  # between two reviews of the source
 # An idle feed looks for a seek or a loss of data ever more rarely.
-_REVIEWS_PER_READ_MAX = 4
+_REVIEWS_PER_READ_MAX = 16
 _FULL_POLL_S = 0.1  # for room
 _CLOSE_S = 1.0  # for a cancelled source to end
 
@@ -268,7 +268,7 @@ class Transfer:
                 reader.result()
                 return "ended"
             self._reviews = 0 if self._batch.entries or is_full else self._reviews + 1
-            if self._reviews > 2 and self._reviews % _REVIEWS_PER_READ_MAX:
+            if self._reviews % _REVIEWS_PER_READ_MAX and _REVIEWS_PER_READ_MAX % self._reviews:
                 continue
             if not await (self._write_batch() if self._batch.entries else self._poll()):
                 return "moved"

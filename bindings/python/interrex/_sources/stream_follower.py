@@ -22,7 +22,7 @@ from interrex._sources.stream_position import ZERO, Cursor, Entry, Page, Start
 from interrex._sources.stream_reader import StreamReader
 
 # A new entry ends a wait at once, so an idle stream needs few. A page shows that it was replaced.
-_WAIT_MAX_S = 4.0
+_WAIT_MAX_S = 8.0
 _WAITS_PER_PAGE_MAX = 4
 
 
@@ -98,7 +98,7 @@ class StreamFollower:
     async def await_news(self) -> None:
         """After an empty page, return when the next one is worth reading."""
         self._empty_pages += 1
-        idle_s = self._empty_pages * IDLE_S
+        idle_s = 2 ** min(self._empty_pages - 1, 10) * IDLE_S
         seconds = max(min(idle_s, _WAIT_MAX_S, PROGRESS_TIMEOUT.get() / 3), IDLE_S)
         for _ in range(_WAITS_PER_PAGE_MAX if idle_s > _WAIT_MAX_S else 1):
             if await self._wait(self.cursor.id, seconds):

@@ -23,7 +23,7 @@ _PAGE_BYTES = 2**22
 _PAGE_GROWTH = 8
 _EARLIER_PAGES = 23
 # A former primary goes on answering reads, even if it no longer follows the new one.
-_ROLE_CHECK_S = 5.0
+_ROLE_CHECK_S = 10.0
 
 
 def _limit_after(entries: list[Entry]) -> int:

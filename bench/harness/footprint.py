@@ -18,7 +18,7 @@ from harness.member import resident_mb, tcp_connections
 from harness.results import Results, percentile, text
 from harness.server import redis
 
-PAGE = "docs/start/production.md"
+PAGE = "docs/start/production-programs.md"
 REPLICAS = 3
 SETTLE_S = 20  # for the start's requests to end, and its garbage to be collected
 MODULE = ("node", "--input-type=module", "--eval")

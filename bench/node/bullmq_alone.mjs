@@ -1,4 +1,4 @@
-// The Node.js program of docs/start/production.md without Interrex: its queue, and a job scheduler with a worker for the nightly
+// The Node.js program of docs/start/production-programs.md without Interrex: its queue, and a job scheduler with a worker for the nightly
 // job. BullMQ has no counterpart of the feed.
 
 import { Queue, Worker } from 'bullmq';

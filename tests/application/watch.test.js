@@ -1,5 +1,5 @@
 'use strict';
-// Saves a file during a job that outlasts the drain, under each command for watch mode that the tutorial prints.
+// Saves a file during a job that outlasts the drain, under each command for watch mode that the manual prints.
 
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
@@ -10,7 +10,7 @@ const { startCollector } = require('./support/collectors.js');
 const { BOOT, Instance, logFolder } = require('./support/instance.js');
 const { Project, ROOT } = require('./support/project.js');
 
-const page = fs.readFileSync(path.join(ROOT, 'docs/start/tutorial.md'), 'utf8');
+const page = fs.readFileSync(path.join(ROOT, 'docs/languages/nestjs.md'), 'utf8');
 const commands = page.match(/(?<=`)nest start --watch[^`]*/g);
 
 // The drain is longer than by default, so that it outlasts the next boot on a loaded machine too.

@@ -371,7 +371,8 @@ def test_it_does_not_wait_for_a_silent_store(tmp_path):
 
 @pytest.mark.parametrize("is_tied", [True, False])
 def test_a_child_that_is_started_as_the_guide_says_ends_with_its_worker(site, is_tied):
-    call = re.search(r"`await (promisify.*?)`", (ROOT / "docs/guides/jobs.md").read_text())[1]
+    guide = (ROOT / "docs/guides/long-jobs.md").read_text()
+    call = re.search(r"`await (promisify.*?)`", guide)[1]
     steps, pid = site.folder / "steps", site.folder / "pid"
     child = f"echo $PPID >{pid}; while echo >>{steps}; do sleep 0.01; done"
     call = call.replace("'pg_dump', 'shop'", f"'sh', '-c', '{child}'")

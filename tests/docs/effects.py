@@ -93,7 +93,7 @@ EFFECTS: dict[str, list[Effect]] = {
             lambda client, _: client.hget("bull:invoices:1", "data") == '{"order":1}',
         )
     ],
-    "docs/guides/bull.md js": [QUEUED],
+    "docs/guides/bull-recipes.md js": [QUEUED],
     "docs/languages/c.md c": [LEADS],
     "docs/guides/calls.md js": [Effect(r"\Arefreshed eu\n\Z")],
     "docs/guides/calls.md python": [Effect(r"\Arefreshed eu\n\Z")],
@@ -108,12 +108,12 @@ EFFECTS: dict[str, list[Effect]] = {
     "docs/guides/fencing.md js": [COUNTED],
     "docs/guides/fencing.md python": [COUNTED],
     "docs/stores/host.md js": [ONE_LEADS],
-    "docs/guides/jobs.md js": [
+    "docs/guides/schedules.md js": [
         CLEANED,
         Effect(r"^sending invoices$", has_job("invoices", "cron-tasks")),
         Effect(r"^report for .* attempt 1\nran here$", has_job("report", "reports")),
     ],
-    "docs/guides/jobs.md python": [
+    "docs/guides/schedules.md python": [
         CLEANED,
         Effect(r"^invoices for \d+\nran here$", has_job("invoices", "hourly")),
     ],

@@ -1,4 +1,4 @@
-"""The tables of the guide to jobs agree with tests/effects/jobs.json and with the bindings.
+"""The tables of jobs' events and options agree with tests/effects/jobs.json and with the bindings.
 
 The bindings' own suites run the rows of that file, and check that it lists all their options.
 """
@@ -17,12 +17,12 @@ from interrex import Election, aio
 GUIDE = "docs/guides/jobs.md"
 EFFECTS = json.loads((ROOT / "tests/effects/jobs.json").read_text("utf-8"))
 EVENTS = rows("guides/jobs.md", "What happens to my job?")
-OPTIONS = rows("guides/jobs.md", "Options")
+OPTIONS = rows("reference/job-options.md", "All options")
 # What it means to leave out an option whose default in Python is None. The effects show that.
 UNSET = {
     "retry": "required",
     "attempts": "none",
-    "time_limit": "a day, if the run holds up a tick",
+    "time_limit": "a day, or none",
     "overlap": "'wait'",
     "catch_up": "as retry",
     "time_zone": "UTC; NestJS requires it if the expression depends on the zone",
@@ -150,7 +150,7 @@ def test_the_options_and_defaults_are_those_of_node(node: dict) -> None:
 
 
 def test_the_other_options_are_those_of_the_nest_decorators() -> None:
-    section = (ROOT / GUIDE).read_text("utf-8").split("\n## Options\n")[1].split("\n## ")[0]
+    section = (ROOT / "docs/reference/job-options.md").read_text("utf-8")
     subjects = re.findall(r"(?m)^- ((?:`\w+`(?:, | and )?)+)", section)
     *both, cron_only = (re.findall(r"`(\w+)`", subject) for subject in subjects)
     shared = {row[0] for row in OPTIONS}.union(*both)
@@ -159,7 +159,7 @@ def test_the_other_options_are_those_of_the_nest_decorators() -> None:
 
 
 def test_the_mixin_for_pino_names_the_job() -> None:
-    mixin = re.search(r"`(mixin: .*?)`", (ROOT / GUIDE).read_text())[1]
+    mixin = re.search(r"`(mixin: .*?)`", (ROOT / "docs/operating/monitoring.md").read_text())[1]
     program = f"""const {{ current, Election }} = require('interrex');
         const log = require('pino')({{ {mixin} }});
         const election = new Election({{ name: 'reports', url: 'memory:' }});

@@ -23,6 +23,7 @@ from pages import (
     LANGUAGES,
     PRODUCER_GUIDE,
     PRODUCTION,
+    PRODUCTION_PAGES,
     ROOT,
     Block,
     compile_c,
@@ -35,8 +36,11 @@ from redis import Redis
 SUFFIXES = {"js": "mjs", "python": "py", "c": "c"}
 EXAMPLES = sorted([*ROOT.glob("examples/node/*"), *ROOT.glob("examples/python/*.py")])
 # One that has a name is a file of a project, which test_pages_python.py runs.
-# test_production.py runs those of its page.
-PROGRAMS = [*(it for it in programs(*SUFFIXES) if not it.file and it.page != PRODUCTION), *EXAMPLES]
+# test_production.py runs those of its pages.
+PROGRAMS = [
+    *(it for it in programs(*SUFFIXES) if not it.file and it.page not in PRODUCTION_PAGES),
+    *EXAMPLES,
+]
 # How a program names its election, in each language.
 NAME = re.compile(r"(?:name: '|(?:Election|Partitions)\(\s*\"|\"name\", \")([\w-]+)['\"]")
 ENDLESS = re.compile(

@@ -16,7 +16,7 @@ import subprocess
 import pytest
 from conftest import RedisServer
 from deploy import assert_survives_deploy, with_work
-from pages import PRODUCER_GUIDE, ROOT, applications, producer_table, run_to_its_end
+from pages import PRODUCER_PAGES, ROOT, applications, producer_table, run_to_its_end
 
 IN_FULL = os.environ.get("INTERREX_TESTS") == "all"
 NESTS = ["10", "11", "12"] if IN_FULL else ["12"]
@@ -117,7 +117,7 @@ def nest(request: pytest.FixtureRequest, packed: pathlib.Path) -> Nest:
 @pytest.fixture
 def database(name: str, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Gives the applications of the guide to producers their table."""
-    if name.startswith(PRODUCER_GUIDE):
+    if name.startswith(PRODUCER_PAGES):
         server = request.getfixturevalue("shared_postgres")
         server.say(f"DROP TABLE IF EXISTS reminders; {producer_table()}")
         monkeypatch.setenv("DATABASE_URL", server.url)

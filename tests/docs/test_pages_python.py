@@ -21,11 +21,11 @@ from typing import NamedTuple
 
 import pytest
 from conftest import LIMIT, RedisServer, eventually, free_port
-from pages import PRODUCER_GUIDE, PRODUCTION, ROOT, projects
+from pages import PRODUCER_PAGES, PRODUCTION_PAGES, ROOT, projects
 from redis import Redis
 
 # test_production.py and test_producer_guide.py run those of their pages.
-ELSEWHERE = (PRODUCTION, PRODUCER_GUIDE)
+ELSEWHERE = (*PRODUCTION_PAGES, *PRODUCER_PAGES)
 PROJECTS = {name: it for name, it in projects().items() if not name.startswith(ELSEWHERE)}
 COMMANDS = [(name, line) for name, (_, lines) in PROJECTS.items() for line in lines]
 # No test waits for a minute.

@@ -1,4 +1,4 @@
-"""The producers of the README and of docs/guides/bull.md, as printed: three replicas go through a
+"""The producers of the README and of docs/guides/bull*.md, as printed: three replicas go through a
 slow query, a deploy, a kill, a freeze, a lost database and a restart of the queue's store, and each
 occurrence of an item gets one job. test_pages_nest.py runs the guide's unit test.
 

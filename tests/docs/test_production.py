@@ -1,4 +1,4 @@
-"""The blocks of docs/start/production.md do their work as printed, and survive what it promises.
+"""The blocks of docs/start/production*.md do their work as printed, and survive what they promise.
 
 On Redis they run with their feed, and on PostgreSQL as the job alone, in the page's role.
 The faults wait for leases and time limits, so several run at a time.
@@ -21,14 +21,14 @@ import time
 import pytest
 from bull_worker import process_jobs
 from conftest import LIMIT, eventually
-from pages import PRODUCTION, ROOT, blocks_of, with_feed
+from pages import PRODUCTION, PRODUCTION_PAGES, ROOT, blocks_of, with_feed
 from pods import sidecar_command
 from private_servers import PostgresServer, free_port
 from redis import Redis
 
 from interrex import Election
 
-BLOCKS = blocks_of(PRODUCTION)
+BLOCKS = blocks_of(*PRODUCTION_PAGES)
 JOBS = {block.section: block for block in BLOCKS if block.is_program}
 PROGRAMS = JOBS | {section: with_feed(section) for section in ("NestJS", "Node.js", "FastAPI")}
 SHELL = {block.section: block.text for block in BLOCKS if block.language == "sh"}
@@ -321,7 +321,7 @@ def test_the_commands_for_trying_it(store, tmp_path):
 
 
 def test_the_commands_for_trying_the_feed(own_redis, tmp_path):
-    add, count = SHELL["Adding a producer or a feed"].splitlines()
+    add, count = SHELL["Adding a feed"].splitlines()
     check = "interrex check --name billing --expect nightly --expect orders"
     with Deployment("Node.js", own_redis, tmp_path) as site:
         instance = site.start()

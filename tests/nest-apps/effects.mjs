@@ -2,7 +2,9 @@
 // An application that has no entry here fails, so that a new example gets one.
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
@@ -10,7 +12,12 @@ import { getQueueToken } from '@nestjs/bullmq';
 import { Controller, Get, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
-import { getPartitionsToken, LeaderElectionModule, LeaderElectionService } from '@interrex/nestjs';
+import {
+  getPartitionsToken,
+  LeaderElectionModule,
+  LeaderElectionService,
+  LeaderInterval,
+} from '@interrex/nestjs';
 import { current, Election } from 'interrex';
 import { Redis } from 'ioredis';
 
@@ -34,6 +41,24 @@ async function until(check) {
 
 function load(file = readdirSync(folder).find((name) => name.endsWith('.js'))) {
   return import(pathToFileURL(`${folder}/${file}`));
+}
+
+/** Makes the job in this file due twice a second, instead of once a minute. */
+function hurry(file) {
+  const text = readFileSync(`${folder}/${file}`, 'utf8');
+  writeFileSync(`${folder}/${file}`, text.replace(/\b60_?000\b/, '500'));
+}
+
+/** Runs this file in a process of its own. `output` has what it has written so far. */
+function start(file, variables) {
+  const child = spawn(process.execPath, ['--no-opt', `${folder}/${file}`], {
+    env: { ...process.env, ...variables, NO_COLOR: '1' },
+  });
+  process.once('exit', () => child.kill('SIGKILL'));
+  Object.assign(child, { output: '', ended: once(child, 'close') });
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (data) => (child.output += data));
+  return child;
 }
 
 let app;
@@ -131,9 +156,9 @@ const closeAll = (all) => Promise.all(all.map((one) => one.close()));
 const get = async (path, headers) => fetch(`${await app.getUrl()}/${path}`, { headers });
 
 /** The first update of a status page. */
-async function firstEvent(path) {
+async function firstEvent(path, headers) {
   let state = '';
-  const { body } = await get(path, { accept: 'text/event-stream' });
+  const { body } = await get(path, { accept: 'text/event-stream', ...headers });
   for await (const text of body.pipeThrough(new TextDecoderStream())) {
     if (/^data:.*\n/m.test((state += text))) break;
   }
@@ -204,14 +229,14 @@ const EFFECTS = {
 
   'docs/start/production.md: NestJS': () => bills(),
 
-  async 'docs/start/production.md: A feed in NestJS'() {
+  async 'docs/start/production-programs.md: A feed in NestJS'() {
     await bills();
     await feedsStream();
   },
 
   'docs/guides/bull.md: In NestJS': pollsTable,
 
-  'docs/guides/bull.md: With @nestjs/bull': pollsTable,
+  'docs/guides/bull-recipes.md: With @nestjs/bull': pollsTable,
 
   async 'docs/guides/feeds.md: In NestJS'() {
     await boot((await load()).OrdersModule);
@@ -326,8 +351,114 @@ const EFFECTS = {
 
   async 'docs/operating/status.md: NestJS'() {
     await boot((await load()).AppModule);
-    assert.match(await (await get('ops/leader')).text(), /<html/);
-    assert.match(await firstEvent('ops/leader'), /"name":"billing"/);
+    const login = (text) => ({ authorization: `Basic ${Buffer.from(text).toString('base64')}` });
+    async function assertRefused(headers) {
+      for (const accept of ['text/html', 'text/event-stream', 'application/json']) {
+        const response = await get('ops/leader', { accept, ...headers });
+        assert.equal(response.status, 401);
+        assert.match(response.headers.get('www-authenticate'), /^Basic realm=/);
+      }
+    }
+    await assertRefused(login('ops:undefined'));
+    process.env.STATUS_PASSWORD = '';
+    await assertRefused(login('ops:'));
+
+    process.env.STATUS_PASSWORD = 'made-up: grün';
+    for (const headers of [{}, login('ops:made-up'), login('other:made-up: grün')])
+      await assertRefused(headers);
+    const operator = login('ops:made-up: grün');
+    assert.match(await (await get('ops/leader', operator)).text(), /<html/);
+    const state = await firstEvent('ops/leader', operator);
+    assert.match(state, /"name":"billing"/);
+    assert.ok(state.includes(`:${process.pid}"`), 'the guard turns the details on, such as labels');
+  },
+
+  async 'docs/operating/monitoring.md: A span for each run'() {
+    const { context, SpanStatusCode, trace } = await import('@opentelemetry/api');
+    const { AsyncLocalStorageContextManager } = await import('@opentelemetry/context-async-hooks');
+    const { TracerProvider } = await import('@opentelemetry/sdk-trace');
+    const spans = [];
+    const collect = { onStart() {}, onEnd: (span) => spans.push(span) };
+    context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+    trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [collect] }));
+    const tracer = trace.getTracer('application');
+
+    hurry('exports.js');
+    const { Exports } = await load();
+    Exports.prototype.upload = async () => {
+      await sleep(1);
+      tracer.startSpan('query').end();
+      if (spans.length === 1) throw new Error('the disk is full');
+    };
+    await tracer.startActiveSpan('startup', () => bootWith({ providers: [Exports] }));
+    await until(() => spans.length >= 6);
+
+    const [runs, queries] = ['export', 'query'].map((name) =>
+      spans.filter((span) => span.name === name).slice(0, 3),
+    );
+    const { tick } = runs[0].attributes;
+    assert.deepEqual(
+      runs.map(({ attributes, status }) => [attributes, status.code]),
+      [
+        [{ tick, attempt: 1 }, SpanStatusCode.ERROR],
+        [{ tick, attempt: 2 }, SpanStatusCode.UNSET],
+        [{ tick: tick + 500, attempt: 1 }, SpanStatusCode.UNSET],
+      ],
+    );
+    assert.equal(runs[0].events[0].attributes['exception.message'], 'the disk is full');
+    assert.equal(new Set(runs.map((run) => run.spanContext().traceId)).size, 3);
+    assert.deepEqual(
+      queries.map((query) => query.parentSpanContext.spanId),
+      runs.map((run) => run.spanContext().spanId),
+    );
+    assert.match(errors.pop(), /the disk is full/);
+  },
+
+  async 'docs/languages/nestjs.md: An API, a worker and a script'() {
+    process.env.INTERREX_URL = place.url;
+    hurry('shared.module.js');
+    const ticksIn = (output) => output.match(/(?<=^cleaning up to )\d+/gm) ?? [];
+
+    // The worker leads first, so the API has to take over for its own job.
+    const worker = start('worker.js', { INTERREX_CANDIDATE: 'true' });
+    await until(() => ticksIn(worker.output).length > 0);
+    class Reports {
+      async send() {
+        console.log('reporting');
+      }
+    }
+    const job = LeaderInterval(700, { name: 'report', retry: false });
+    const method = Object.getOwnPropertyDescriptor(Reports.prototype, 'send');
+    Object.defineProperty(
+      Reports.prototype,
+      'send',
+      Reflect.decorate([job], Reports.prototype, 'send', method),
+    );
+    class Api {}
+    Module({ imports: [(await load('shared.module.js')).SharedModule], providers: [Reports] })(Api);
+    const undeclared = start('script.js');
+    await boot(Api);
+    await until(() => printed.includes('reporting'));
+    const [passes, { term }] = [worker.output.split('importing').length, service];
+
+    assert.deepEqual(await undeclared.ended, [1, null]);
+    assert.match(undeclared.output, /run it with INTERREX_CANDIDATE=false/);
+    const script = start('script.js', { INTERREX_CANDIDATE: 'false' });
+    assert.deepEqual(await script.ended, [0, null], script.output);
+    const cleanup = async () => (await service.jobs()).find(({ job }) => job === 'cleanup');
+    await until(async () => (await cleanup()).manual?.outcome === 'done');
+    assert.deepEqual([ticksIn(undeclared.output + script.output), service.term], [[], term]);
+
+    await until(() => worker.output.split('importing').length > passes);
+    worker.kill();
+    await worker.ended;
+    assert.doesNotMatch(worker.output, /ERROR|WARN/);
+    // Apart from the manual run, each tick of the shared job has run once, in one program or the other.
+    const ticks = ticksIn(worker.output + printed.join('\n')).map(Number);
+    const isOffSchedule = (tick, index) => tick !== ticks[0] + 500 * index;
+    ticks.splice(ticks.findIndex(isOffSchedule), 1);
+    assert.ok(!ticks.some(isOffSchedule), String(ticks));
+    assert.ok(ticks.length > ticksIn(worker.output).length);
   },
 
   async 'docs/guides/calls.md: In NestJS'() {
@@ -360,7 +491,7 @@ const EFFECTS = {
     assert.deepEqual([...jobs].sort(), ['five', 'night']);
   },
 
-  async 'docs/guides/jobs.md: A schedule from ConfigService'() {
+  async 'docs/guides/schedules.md: A schedule from ConfigService'() {
     writeFileSync('.env', `BACKUP_CRON=${EACH_SECOND}\n`);
     const { BackupsModule } = await load();
     await bootWith({ imports: [BackupsModule] });

@@ -81,7 +81,7 @@ def _python(file: str, page: Printed, election: str) -> Program:
 
 
 def once_node(site: Site, retry: bool = False, naive: bool = False, overlap: str = "") -> Program:
-    page = Printed("guides/jobs.md", "Any other", "js").swap(LOCAL, site.url)
+    page = Printed("guides/schedules.md", "Any other", "js").swap(LOCAL, site.url)
     page.swap(*NODE_FAST)
     page.swap(page.part("console.log('report for'", ";"), "await probe.work(job, tick);")
     page.swap("'report'", "job").swap("hour + 3_600_000", "hour + 1000" + ", retry: true" * retry)
@@ -97,7 +97,7 @@ def once_node(site: Site, retry: bool = False, naive: bool = False, overlap: str
 
 
 def once_python(site: Site, retry: bool = False, overlap: str = "") -> Program:
-    page = Printed("guides/jobs.md", "Any other", "python").swap(LOCAL, site.url)
+    page = Printed("guides/schedules.md", "Any other", "python").swap(LOCAL, site.url)
     page.swap(*PYTHON_FAST)
     page.swap('print("invoices for", run.tick)', "probe.work(job, run.tick)")
     page.swap('"invoices"', "job").swap("hour + 3_600_000", "hour + 1000" + ", retry=True" * retry)
@@ -114,7 +114,11 @@ def once_python(site: Site, retry: bool = False, overlap: str = "") -> Program:
 
 
 def every_node(site: Site, retry: bool = False) -> Program:
-    page = Printed("guides/jobs.md", "Once per period", "js").swap(LOCAL, site.url).swap(*NODE_FAST)
+    page = (
+        Printed("guides/schedules.md", "Once per period", "js")
+        .swap(LOCAL, site.url)
+        .swap(*NODE_FAST)
+    )
     page.swap("await election.start();", "await election.start();\nawait probe.prepare();")
     page.swap(page.part("console.log(", ";"), "await probe.work(job, tick);")
     page.swap("{ tick }", "{ job, tick }").swap("retry: true", f"retry: {str(retry).lower()}")
@@ -123,7 +127,7 @@ def every_node(site: Site, retry: bool = False) -> Program:
 
 
 def every_python(site: Site, retry: bool = False) -> Program:
-    page = Printed("guides/jobs.md", "Once per period", "python").swap(LOCAL, site.url)
+    page = Printed("guides/schedules.md", "Once per period", "python").swap(LOCAL, site.url)
     page.swap(*PYTHON_FAST).swap(") as election:", ") as election:\n    probe.prepare()")
     page.swap(page.part("print(", ")"), 'probe.work("cleanup", run.tick)')
     page.swap("retry=True", f"retry={retry}")
@@ -215,7 +219,7 @@ def _as_supervised_loop(page: Printed) -> None:
 
 
 def node_cron(site: Site, is_long: bool = False) -> Program:
-    page = Printed("guides/jobs.md", "node-cron", "js").swap(LOCAL, site.url).swap(*NODE_FAST)
+    page = Printed("guides/schedules.md", "node-cron", "js").swap(LOCAL, site.url).swap(*NODE_FAST)
     body = "({ date }) => probe.work('invoices', date.getTime())"
     page.swap("() => console.log('sending invoices')", body)
     page.swap("await election.start();", "await election.start();\nawait probe.prepare();")

@@ -18,7 +18,11 @@ from private_servers import LIMIT, eventually
 
 ROOT = pathlib.Path(__file__).parents[2]
 PRODUCTION = "docs/start/production.md"
+PRODUCTION_PROGRAMS = "docs/start/production-programs.md"
+PRODUCTION_PAGES = (PRODUCTION, PRODUCTION_PROGRAMS)
 PRODUCER_GUIDE = "docs/guides/bull.md"
+PRODUCER_RECIPES = "docs/guides/bull-recipes.md"
+PRODUCER_PAGES = (PRODUCER_GUIDE, PRODUCER_RECIPES)
 FENCE = re.compile(r"^```([^\n]*)\n(.*?)^```[ ]*$", re.MULTILINE | re.DOTALL)
 HEADING = re.compile(r"^#{1,6} +(.+)$", re.MULTILINE)
 
@@ -67,7 +71,11 @@ def pages() -> list[str]:
     return sorted(name for name in listed.stdout.split("\0") if name and (ROOT / name).exists())
 
 
-def blocks_of(page: str) -> list[Block]:
+def blocks_of(*names: str) -> list[Block]:
+    return [block for page in names for block in _blocks_of(page)]
+
+
+def _blocks_of(page: str) -> list[Block]:
     text = (ROOT / page).read_text("utf-8")
     headings = [(found.start(), found[1]) for found in HEADING.finditer(FENCE.sub("", text))]
     if not headings:
@@ -83,7 +91,7 @@ def blocks_of(page: str) -> list[Block]:
     return found
 
 
-BLOCKS = [block for page in pages() for block in blocks_of(page)]
+BLOCKS = blocks_of(*pages())
 
 
 def programs(*languages: str) -> list[Block]:
@@ -109,10 +117,11 @@ def applications() -> dict[str, dict[str, str]]:
     producer = found[f"{PRODUCER_GUIDE}: In NestJS"]["reminders.ts"]
     found[f"{PRODUCER_GUIDE}: Testing the producer"]["reminders.ts"] = producer
     bull = producer_files("With @nestjs/bull")
-    found[f"{PRODUCER_GUIDE}: With @nestjs/bull"] = {
+    found[f"{PRODUCER_RECIPES}: With @nestjs/bull"] = {
         name: bull[name] for name in ("reminders.ts", "app.module.ts")
     }
-    found[f"{PRODUCTION}: A feed in NestJS"] = {"billing.module.ts": with_feed("NestJS").text}
+    feed = with_feed("NestJS").text
+    found[f"{PRODUCTION_PROGRAMS}: A feed in NestJS"] = {"billing.module.ts": feed}
     return {**found, **tutorial_steps()}
 
 
@@ -134,16 +143,16 @@ def patched(text: str, diff: Block) -> str:
 
 
 def with_feed(section: str) -> Block:
-    """A program of the production page, after the diff that adds its feed."""
-    blocks = blocks_of(PRODUCTION)
+    """A program of the pages on production, after the diff that adds its feed."""
+    blocks = blocks_of(*PRODUCTION_PAGES)
     (program,) = (it for it in blocks if it.section == section and it.is_program)
     (diff,) = (it for it in blocks if it.section == f"A feed in {section}")
     return dataclasses.replace(program, text=patched(program.text, diff))
 
 
 def producer_files(*variants: str) -> dict[str, str]:
-    """The files of the guide to producers, after the diffs in the sections `variants`."""
-    blocks = blocks_of(PRODUCER_GUIDE)
+    """The files of the producer's pages, after the diffs in the sections `variants`."""
+    blocks = blocks_of(*PRODUCER_PAGES)
     files = {block.file: block.text for block in blocks if block.file}
     if variants:
         del files["reminders.test.ts"]  # the diffs do not cover it

@@ -14,7 +14,7 @@ export interface Options<Text = never> {
   };
   /** Candidates of the same kind on the same server elect one leader. Default: the empty string. */
   kind?: string;
-  /** This instance's metadata: any JSON value, up to 4 KiB. */
+  /** This instance's metadata: any JSON value, up to 3 KiB. */
   meta?: any;
   /** False: join without ever leading. Default true. */
   candidate?: boolean | Text;

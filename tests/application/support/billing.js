@@ -11,7 +11,8 @@ const { BOOT, Instance, until } = require('./instance.js');
 const { Operator } = require('./operator.js');
 const { ROOT } = require('./project.js');
 
-const page = fs.readFileSync(path.join(ROOT, 'docs/start/production.md'), 'utf8');
+const read = (name) => fs.readFileSync(path.join(ROOT, 'docs/start', name), 'utf8');
+const page = read('production.md') + read('production-programs.md');
 const [, job] = page.match(/^## NestJS$.*?^```ts\n(.*?)^```/ms);
 const [, feed] = page.match(/^### A feed in NestJS$.*?^```diff\n(.*?)^```/ms);
 const printedModule = hunks(feed).reduce((text, [old, added]) => text.replace(old, added), job);

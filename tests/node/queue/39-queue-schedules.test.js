@@ -1,6 +1,6 @@
 'use strict';
 // Schedules of a fenced queue across a handover: an unchanged one keeps its due job, a changed or broken one is written, and
-// the recipe of docs/guides/bull.md outlives a failed call.
+// the recipe of docs/guides/bull-recipes.md outlives a failed call.
 
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
@@ -194,7 +194,10 @@ for (const copy of COPIES) {
 }
 
 it('the recipe of the manual writes its schedule although the first call fails', async (t) => {
-  const page = fs.readFileSync(path.join(__dirname, '../../../docs/guides/bull.md'), 'utf8');
+  const page = fs.readFileSync(
+    path.join(__dirname, '../../../docs/guides/bull-recipes.md'),
+    'utf8',
+  );
   const [, recipe] = /## One schedule for many replicas[^]*?```js\n([^]*?)```/.exec(page);
   const election = electionOf(t, memory());
   const queue = load('bullmq-6').open(freshName('queue'), connection);

@@ -257,8 +257,8 @@ suite_packed() {
 }
 
 # These scripts of tests/package each compile the core again, or download a tool. They are the suite `install`.
-installations=(add bundler clean_clone cmake_alone deploy nest_git next npm_git npm_git_manual pip_git python_wheel recipe registry release
-    stock_mac workspace)
+installations=(add alpine bundler clean_clone cmake_alone deploy nest_git next npm_git npm_git_manual pip_git python_wheel recipe registry
+    release stock_mac workspace)
 
 suite_package() {
     local file

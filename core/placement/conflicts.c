@@ -7,21 +7,21 @@
 
 enum { NAME_SHOWN_MAX = 80 };
 
+/* With a name for each program, the work that they share would run twice. */
+#define MOVE_WORK "Move the work that differs to another election"
+
 static const char *remedy_for_jobs(irx__conflict conflict)
 {
     switch (conflict) {
     case IRX__CONFLICT_ALIKE:
-        return "Give each program its own election name. A job takes no turns if its schedule is "
-               "unknown, or is that of another candidate's job, which may be its other name";
+        return MOVE_WORK ". A job takes no turns if its schedule is unknown, or is that of another "
+                         "candidate's job, which may be its other name";
     case IRX__CONFLICT_UNANSWERED:
-        return "The leader gives it no turn, as during a long run or on version 0.10. Give each "
-               "program its own election name";
+        return "The leader gives it no turn, as during a long run or on version 0.10. " MOVE_WORK;
     case IRX__CONFLICT_PREFERRED:
-        return "The leader has a higher priority and preempts, so they do not take turns. Give "
-               "each program its own election name";
-    default:
-        return "Taking turns would stop the other leader work of one of them. Give each program "
-               "its own election name";
+        return "The leader has a higher priority and preempts, so they do not take "
+               "turns. " MOVE_WORK;
+    default: return "Taking turns would stop the other leader work of one of them. " MOVE_WORK;
     }
 }
 
@@ -39,8 +39,8 @@ void irx__job_conflict_describe(irx_error *error, irx__conflict conflict,
     } else {
         irx__error_set(error, IRX_ECONFLICT,
                        "the candidates have different work: the leader lacks %s, which cannot "
-                       "run, and the standby %.40s lacks the leader's supervised work. Give each "
-                       "program its own election name, or all candidates the same work",
+                       "run, and the standby %.40s lacks the leader's supervised work. " MOVE_WORK
+                       ", or give all candidates the same work",
                        jobs->leader_lacks_names, standby);
     }
 }
@@ -55,11 +55,11 @@ static const char *remedy_for_work(irx__conflict conflict)
         return "It was asked to hand over, and does so once it runs no job. To move the work "
                "sooner, make it resign";
     case IRX__CONFLICT_JOBS:
-        return "A takeover would stop jobs that only the leader has. Give each program its own "
-               "election name, or all candidates the same work";
+        return "A takeover would stop jobs that only the leader has. " MOVE_WORK
+               ", or give all candidates the same work";
     default:
-        return "A takeover would stop work that only the leader has. Give each program its own "
-               "election name, or all candidates the same work";
+        return "A takeover would stop work that only the leader has. " MOVE_WORK
+               ", or give all candidates the same work";
     }
 }
 
@@ -80,8 +80,8 @@ void irx__work_conflict_describe(irx_error *error, const irx__placement_plan *pl
     } else {
         irx__error_set(error, IRX_ECONFLICT,
                        "the leader %.64s has other supervised work than this standby, and too "
-                       "much to list, so some may not run. Give each program its own election "
-                       "name, or all candidates the same work",
+                       "much to list, so some may not run. " MOVE_WORK
+                       ", or give all candidates the same work",
                        leader);
     }
     irx__make_printable(error->text);

@@ -136,7 +136,7 @@ static void different_jobs_are_one_error_on_each_side_until_they_agree(void **st
     declare(standby, "export", IRX_ONCE_ANNOUNCE);
     const uint64_t ticket = ask(standby, "export", 1, IRX_OVERLAP_ALLOW);
     const char *text = "the leader lacks \"export\", which cannot run, and the standby standby "
-                       "lacks \"mail\". Give each program its own election name";
+                       "lacks \"mail\". Move the work that differs to another election";
     expect_text(standby, IRX_ERROR, IRX_ECONFLICT, text);
     expect_text(leader, IRX_ERROR, IRX_ECONFLICT, text);
     assert_true(irx_election_job_conflict(leader, NULL) && irx_election_is_leader(leader));

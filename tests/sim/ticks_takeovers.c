@@ -234,7 +234,7 @@ static void a_conflict_names_the_jobs_of_both_sides(void **state)
     assert_non_null(
         strstr(f.conflict.text,
                "the leader lacks \"a\", which cannot run, and the standby me lacks \"b\", "
-               "\"xxxxxxxxxxxxxxxxxxxxxxxxxxx...\" and 1 more. Give each program its own"));
+               "\"xxxxxxxxxxxxxxxxxxxxxxxxxxx...\" and 1 more. Move the work that differs"));
 }
 
 static bool takes_turn(const char *page, const char *schedule)

@@ -211,8 +211,8 @@ static void report(const step *s)
         irx__error_set(&warning.error, IRX_ECONFLICT,
                        "the candidates have different jobs, so they take turns to lead, this one "
                        "for %s. Each turn delays a tick by some seconds, and restarts all other "
-                       "leader work. Unless a deploy is under way, give each program its own "
-                       "election name",
+                       "leader work. Unless a deploy is under way, move the work that differs to "
+                       "another election",
                        feature->turn_jobs);
         feature->has_told_turns = true;
         irx__drive_tell(e, &warning);

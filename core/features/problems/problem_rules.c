@@ -132,29 +132,30 @@ void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const
         break;
     case IRX__NOTE_LACKING:
         if (!note->name[0]) {
-            irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
-                              IRX__REMEDY(place, "members"),
-                              "The leader may lack supervised work of %s, whose log has the "
-                              "details. Give each program its own election name, or all "
-                              "candidates the same work. The command lists the members.",
-                              label);
+            irx__problems_add(
+                list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
+                IRX__REMEDY(place, "members"),
+                "The leader may lack supervised work of %s, whose log has the "
+                "details. Move the work that differs to another election, or give all "
+                "candidates the same work. The command lists the members.",
+                label);
             break;
         }
-        irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
-                          IRX__REMEDY(place, "members"),
-                          "The leader lacks the supervised work \"%s\" of %s, so nobody runs it. "
-                          "That instance's log says why it cannot take over. Give each program its "
-                          "own election name, or all candidates the same work. The command lists "
-                          "the members.",
-                          name, label);
+        irx__problems_add(
+            list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms, IRX__REMEDY(place, "members"),
+            "The leader lacks the supervised work \"%s\" of %s, so nobody runs it. "
+            "That instance's log says why it cannot take over. Move the work that differs "
+            "to another election, or give all candidates the same work. The command lists "
+            "the members.",
+            name, label);
         break;
     case IRX__NOTE_CONFLICT:
-        irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
-                          IRX__REMEDY(place, "jobs"),
-                          "A candidate has jobs that the leader lacks, so they cannot run. Its log "
-                          "says why it cannot take over. Give each program its own election "
-                          "name, or all candidates the same work. The command names the jobs that "
-                          "differ.");
+        irx__problems_add(
+            list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms, IRX__REMEDY(place, "jobs"),
+            "A candidate has jobs that the leader lacks, so they cannot run. Its log "
+            "says why it cannot take over. Move the work that differs to another "
+            "election, or give all candidates the same work. The command names the jobs that "
+            "differ.");
         break;
     case IRX__NOTE_LOSS:
         irx__problems_add(list, IRX__PROBLEM_STORE_LOST_DATA, name, note->since_ms,

@@ -71,7 +71,7 @@ describe('unrelated work', () => {
     const alike = await instance(name, Common);
     const { app, service, logger } = await instance(name, Producer);
     await until('it is logged', () => logger.lines.length > 0);
-    assert.match(service.jobConflict!, /@WhileLeader on Producer\.produce.*its own election name/);
+    assert.match(service.jobConflict!, /@WhileLeader on Producer\.produce.*to another election/);
     assert.deepEqual(logger.lines, [`warn ${name}: ${service.jobConflict}`]);
     const { it } = await app.get(LeaderHealthIndicator).check('it');
     assert.deepEqual(

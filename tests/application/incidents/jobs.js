@@ -85,7 +85,7 @@ module.exports = {
     const problem = await incident.named('job-conflict', 'reminders', 60 + 12); // after a takeover's wait
     const output = await incident.remedy(problem);
     for (const job of jobs) assert.ok(output.includes(job), output);
-    assert.match(problem.message, /its own election name, or all candidates the same work/);
+    assert.match(problem.message, /to another election, or give all candidates the same work/);
     for (const route of routes) await tell(route);
     await incident.cleared();
     await Promise.all(jobs.map((job) => supplier.next(job)));

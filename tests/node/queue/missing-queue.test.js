@@ -64,7 +64,7 @@ describe('a standby', { concurrency: true }, () => {
     await until(() => warnings(standby).length > 0, 'it warns');
     assert.match(
       standby.jobConflict,
-      /lacks this standby's supervised work \(fenced queue\).*its own election name/,
+      /lacks this standby's supervised work \(fenced queue\).*to another election/,
     );
     leader.fence(queueOf(t));
     await until(() => standby.jobConflict === null, 'the conflict ends');

@@ -61,7 +61,9 @@ class Lock:
         # The exit may end a daemon thread at any moment, so it has no time to count on.
         if end is not None and (threading.current_thread().daemon or now() >= end):
             return 0.0
-        return sum((self._life.handle.lock_remaining(*each) for each in self.tickets[:]), 0.0)
+        for tickets in self.tickets[:]:
+            return self._life.handle.lock_remaining(*tickets)
+        return 0.0
 
     def is_draining(self) -> bool:
         return self._life.stops != self._stops or self._life.is_ending() or not self.remaining()

@@ -46,12 +46,12 @@ def lock_arguments(given: Mapping[str, Any]) -> Arguments:
 
 
 def _check_seconds(name: str, value: float | None, *, allows_zero: bool) -> None:
-    if value is None:
-        return
+    if value is None or (allows_zero and type(value) is float and value >= 0):
+        return  # each lock comes here, and the rule's text is costly
     least = "0 or more" if allows_zero else "more than 0"
     rule = f"{name} is {value!r}: it must be a number of seconds, {least}, or None"
     checked_number(value, lambda it: it >= 0 if allows_zero else it > 0, rule)
 
 
 def _milliseconds(seconds: float) -> int:
-    return math.ceil(min(seconds * 1000, _WAIT_MAX_MS))
+    return math.ceil(min(seconds * 1000, _WAIT_MAX_MS)) if seconds else 0

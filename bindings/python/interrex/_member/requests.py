@@ -89,7 +89,7 @@ class Requests:
 
     def settle(self, raw: RawEvent) -> None:
         """Tell who asked; an interrupted `begin` may have left a ticket of nobody's."""
-        _, token, reason, *_, leader, error, (ticket, version, attempt) = raw
+        _, token, reason, _, _, leader, error, (ticket, version, attempt) = raw
         pending = self._by_ticket.get(ticket)
         if pending is not None:
             told = error_for(*error) if error else None
@@ -97,7 +97,7 @@ class Requests:
             holder = leader and LockHolder(*leader[:2])
             if holder:
                 holder.since = Version(*version).index or None
-            pending.settled = Settled(told, Version(*version), held, attempt, reason, holder=holder)
+            pending.settled = Settled(told, Version(*version), held, attempt, reason, b"", holder)
             if pending.wake is not None:
                 pending.wake()
             self._by_ticket.pop(ticket, None)  # last: interrupted before, it is done again

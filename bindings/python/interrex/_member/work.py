@@ -84,12 +84,14 @@ class Work:
 
     def enter(self) -> None:
         """Run in this context, and in the tasks that it creates."""
-        self.leave()
-        _at_work.set((*_at_work.get(), weak_ref(self)))
+        _at_work.set((*self._others_here(), weak_ref(self)))
 
     def leave(self) -> None:
         """Go on in other contexts alone."""
-        _at_work.set(tuple(weak_ref(work) for work in running_here() if work is not self))
+        _at_work.set(tuple(self._others_here()))
+
+    def _others_here(self) -> list[weakref.ref[Work]]:
+        return [it for it in _at_work.get() if (work := it()) and work._begun and work is not self]
 
     def end(self) -> None:
         """Tell the core that it has ended, once; who comes later finds it done."""

@@ -51,6 +51,22 @@ class Site:
     def at_switch(self, line):
         subprocess.run([*self._enter, *line.split()], check=True, stdout=subprocess.DEVNULL)
 
+    def fed_positions(self):
+        script = """
+            local found = {}
+            for id = 1, redis.call('GET', 'bull:exact:id') do
+                found[id] = redis.call('HGET', 'bull:exact:' .. id, 'data')
+            end
+            return found"""
+        command = [*self._enter, "redis-cli", "-h", STORE, "EVAL", script, "0"]
+        return list(map(int, subprocess.check_output(command).split()))
+
+    def expect_exact_feed(self):
+        fed = len(self.fed_positions())
+        eventually(lambda: len(self.fed_positions()) > fed, 2 * LEASE_S)
+        positions = self.fed_positions()
+        assert positions == list(range(1, len(positions) + 1))
+
     def start(self):
         label = str(next(self._numbers))
         options = json.dumps({"url": f"redis://{STORE}", "label": label, **TIMING})
@@ -129,6 +145,7 @@ def test_all_work_resumes_and_none_overlaps(has_sidecars, tmp_path):
             since_s = time.monotonic()
             fault(site, oldest)
             site.await_work()
+            site.expect_exact_feed()
             pauses = site.journal.longest_pauses(since_s)
             said = ", ".join(f"{kind} {seconds:.1f} s" for kind, seconds in pauses.items())
             print(f"{fault.__name__}, lease of {LEASE_S} s, longest without work: {said}")

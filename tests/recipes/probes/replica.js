@@ -1,5 +1,6 @@
 'use strict';
 // replica.js JOURNAL OPTIONS [QUEUE-URL]: a steady replica with a leader's task, a job, a lock, a feed and twelve keys.
+// A second feed has the defaults, and only adds its positions to the queue `exact`.
 // Each appends `WORK LABEL TERM SECONDS` as it goes on, with the monotonic time. It ends with its input.
 
 const { appendFileSync } = require('node:fs');
@@ -39,6 +40,13 @@ async function main() {
     for (let position = after + 1; ; position++) {
       yield { position, jobs: [{ name: 'event', data: position }] };
       note('feed', leadership);
+      await sleep(100, null, { signal });
+    }
+  });
+  const exact = new Queue('exact', queue.opts).on('error', report);
+  feedQueue(exact, election, { name: 'exact' }, async function* ({ after = 0, signal }) {
+    for (let position = after + 1; ; position++) {
+      yield { position, jobs: [{ name: 'event', data: position }] };
       await sleep(100, null, { signal });
     }
   });

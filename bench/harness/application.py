@@ -49,6 +49,6 @@ def run(quick: bool, results: Results) -> None:
             ours, plain = (percentile(it, 0.5) for it in zip(*rounds, strict=True))
             rows.append([name, text(ours), text(plain), text(ours / plain)])
             if awaits == AWAITS[0]:
-                results.compare(f"A route with {name}", "µs", ours, "without Interrex", plain)
+                results.overhead(f"A route with {name}", "µs", ours, "without Interrex", plain)
     columns = ["Route", "After a job, µs", "Without Interrex, µs", "Ratio"]
     results.table("CPU time per request", columns, rows)

@@ -128,8 +128,12 @@ def run(quick: bool, results: Results) -> None:
         ["Work", "No sidecar, median", "Sidecar, median", "Sidecar, worst", "Ratio of medians"],
         rows,
         readme=f"Another pod replaces a killed leader after {amount(slow['leader'], 'ms')}, "
-        f"or after {amount(fast['leader'], 'ms')} with the optional sidecar.",
+        f"or after {amount(fast['leader'], 'ms')} with the optional sidecar. "
+        f"A feed moves after {amount(slow['feed'], 'ms')} without one.",
     )
-    for setup, ours in (("`steady`", slow), ("`steady` and a sidecar", fast)):
-        scenario, name = f"Killed leader, Redis, {setup}", f"{RIVAL} at its defaults"
-        results.compare(scenario, "ms", ours["leader"], name, percentile(rival, 0.5))
+    for scenario, ms in (
+        ("Killed leader, Redis, `steady`", slow["leader"]),
+        ("Killed leader, Redis, `steady` and a sidecar", fast["leader"]),
+        ("Killed owner of a feed, Redis, `steady`", slow["feed"]),
+    ):
+        results.compare(scenario, "ms", ms, f"{RIVAL} at its defaults", percentile(rival, 0.5))

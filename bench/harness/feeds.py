@@ -38,8 +38,8 @@ def run(quick: bool, results: Results) -> None:
     ]
     ours, theirs = medians(rates)
     results.table("Feeds", ["Measure", "Feed", "Baseline", "Ratio"], rows)
-    results.compare("A feed's backlog", "µs/event", 1e6 / ours, "`addBulk`", 1e6 / theirs)
+    results.overhead("A feed's backlog", "µs/event", 1e6 / ours, "`addBulk`", 1e6 / theirs)
     ours, theirs = medians(delays)
-    results.compare("A feed's live event", "µs", 1e3 * ours, "`add`", 1e3 * theirs)
+    results.overhead("A feed's live event", "µs", 1e3 * ours, "`add`", 1e3 * theirs)
     feed_sources.run(quick, results)
     feed_fleet.run(quick, results)

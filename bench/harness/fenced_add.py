@@ -56,4 +56,7 @@ def run(quick: bool, results: Results) -> None:
                     ours, theirs = medians(samples)
                     figures = map(text, (ours, theirs, ours / theirs))
                     rows.append([f"{language}, {store}, {name}", *figures])
+                    if shape == SHAPES["one at a time"]:
+                        scenario = f"A fenced add, {language}, {store}"
+                        results.overhead(scenario, "µs", 1e3 * ours, "`add`", 1e3 * theirs)
     results.table("Fenced adds", ["Median, ms", "Fenced", "Plain", "Ratio"], rows)

@@ -1,4 +1,4 @@
-"""The cost of having Interrex: three idle replicas of the production page, beside BullMQ alone.
+"""The cost of having Interrex: three idle replicas of the production program, beside BullMQ alone.
 
 The program is read from that page, so the figures cannot describe another set-up.
 """
@@ -22,7 +22,8 @@ PAGE = "docs/start/production-programs.md"
 REPLICAS = 3
 SETTLE_S = 20  # for the start's requests to end, and its garbage to be collected
 MODULE = ("node", "--input-type=module", "--eval")
-OURS, SIDECARS, RIVAL = "The production page", "With sidecars", "BullMQ alone"
+OURS, SIDECARS, RIVAL = "The production program", "With sidecars", "BullMQ alone"
+UNFED = "Without its feed"
 IMPORTS = {
     "Interrex": ("interrex", "interrex/bullmq", "interrex/sources", "cron"),
     "BullMQ": ("bullmq", "ioredis"),
@@ -42,7 +43,8 @@ def _with_option(program: str, after: str, option: str) -> str:
     return program.replace(after, f"{after} {option},")
 
 
-def _program_with_feed() -> str:
+def _programs() -> tuple[str, str]:
+    """Without and with its feed."""
     pattern = r"## Node\.js\n.*?```js\n(.*?)```.*?### A feed in Node\.js\n.*?```diff\n(.*?)```"
     found = re.search(pattern, (ROOT / PAGE).read_text(), re.DOTALL)
     if not found:
@@ -51,31 +53,33 @@ def _program_with_feed() -> str:
     for hunk in found[2].split("@@\n"):
         old, new = (re.sub(rf"(?m)^[{sign}].*\n|^.", "", hunk) for sign in "+-")
         program = program.replace(old, new)
-    return program
+    return found[1], program
 
 
 def programs() -> dict[str, str]:
-    apart = _with_option(_program_with_feed(), "new Election({", "links: 'off'")
+    unfed, apart = (_with_option(it, "new Election({", "links: 'off'") for it in _programs())
     fast = _with_option(apart, "feedQueue(queue, election, {", "takeover: 'fast'")
     return {
         OURS: apart,
+        UNFED: unfed,
         SIDECARS: apart,
         "With the feed's `takeover: 'fast'`": fast,
         RIVAL: (ROOT / "bench/node/bullmq_alone.mjs").read_text(),
     }
 
 
-def _idle(program: str, has_sidecars: bool, window_s: int) -> Cost:
+def _idle(name: str, program: str, window_s: int) -> Cost:
     with redis() as server, contextlib.ExitStack() as stack:
         replicas, sidecars = [], []
         for _ in range(REPLICAS):
             urls = {"INTERREX_URL": server.url, "REDIS_URL": server.url}
             replicas.append(pods.start(stack, *MODULE, program, **urls))
-            if has_sidecars:
+            if name == SIDECARS:
                 sidecars.append(pods.start_sidecar(stack, "billing", server.url))
         processes = replicas + sidecars
         server.say("XADD", "orders", "*", "order", 1)
-        pods.until(lambda: server.say("LLEN", "bull:invoices:wait") == ":1", "the first job")
+        if name != UNFED:
+            pods.until(lambda: server.say("LLEN", "bull:invoices:wait") == ":1", "the first job")
         time.sleep(SETTLE_S)
         requests = len(server.requests(window_s))
         if any(it.poll() is not None for it in processes):
@@ -97,7 +101,7 @@ def _import_ms(modules: tuple[str, ...]) -> float:
 def _report_idle(window_s: int, results: Results) -> None:
     setups = programs()
     with ThreadPoolExecutor(len(setups)) as pool:
-        found = pool.map(lambda name: _idle(setups[name], name == SIDECARS, window_s), setups)
+        found = pool.map(lambda name: _idle(name, setups[name], window_s), setups)
         costs = dict(zip(setups, found, strict=True))
     results.round(section="footprint", costs={name: it._asdict() for name, it in costs.items()})
     rows = []
@@ -112,9 +116,9 @@ def _report_idle(window_s: int, results: Results) -> None:
         "a second."
     )
     results.table(f"Three idle replicas, over {window_s} s", columns, rows, readme)
-    scenario = "Three idle replicas of the production page"
-    results.compare(scenario, "requests/s", ours.requests, RIVAL, theirs.requests)
-    results.compare("One such replica's memory", "MB", ours.replica_mb, RIVAL, theirs.replica_mb)
+    scenario = "Three idle replicas of the production program"
+    results.overhead(scenario, "requests/s", ours.requests, RIVAL, theirs.requests)
+    results.overhead("One such replica's memory", "MB", ours.replica_mb, RIVAL, theirs.replica_mb)
 
 
 def _report_imports(rounds: int, results: Results) -> None:

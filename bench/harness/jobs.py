@@ -49,10 +49,9 @@ def _beats(entries: int, quick: bool, results: Results) -> list[str]:
     for key in ("first", "each"):
         plain, led = (percentile([pair[at][key] for pair in rounds], 0.5) for at in (0, 1))
         row += map(text, (plain, led, led / plain))
-    if entries == SIZES[0]:
-        results.compare(
-            "A task that Celery beat sends", "µs", 1000 * led, "plain beat", 1000 * plain
-        )
+    if entries in SIZES[:2]:
+        scenario = f"A task of Celery beat, with {entries:,} entries"
+        results.overhead(scenario, "µs", 1000 * led, "plain beat", 1000 * plain)
     return row
 
 

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from typing import Any
 
 from harness.failover import BENCH
@@ -19,6 +21,7 @@ from relay import Relay  # type: ignore[import-not-found]  # noqa: E402
 ROUND_TRIP_MS = 10
 CALLS_PER_TURN = 20
 RIVAL, BARE = "`redis-semaphore`", "`redis-semaphore`'s bare request"
+REDIS_PY, RATE = "redis-py's `Lock`", "Distinct free keys per second"
 PYTHON = [sys.executable, str(BENCH / "python/lock_cost.py")]
 PROGRAM = ["node", "--expose-gc", str(BENCH / "peers/redis-semaphore/locks.js")]
 # V8 grows its young generation with the rate of allocation, which would look like a leak.
@@ -86,19 +89,23 @@ def _leftovers(count: int) -> tuple[dict[str, int], int]:
         return {"before": before, "after": after}, int(server.say("DBSIZE").lstrip(":")) - stored
 
 
-def _rate_rows(url: str, port: int, samples: int) -> list[list[object]]:
-    measure, away = "Distinct free keys per second", f"Redis {ROUND_TRIP_MS} ms away"
-    rows = _compared(f"{measure}, one caller", _rates(url, 2 * samples, 1))
+@contextlib.contextmanager
+def _away(port: int, round_trip_ms: int) -> Iterator[str]:
     relay = Relay(port)
-    relay.delay_s = ROUND_TRIP_MS / 2000
-    distant = f"redis://127.0.0.1:{relay.port}"
+    relay.delay_s = round_trip_ms / 2000
     try:
-        rows += _compared(f"{measure}, one caller, {away}", _rates(distant, 25, 1))
-        rows += _compared(f"{measure}, 200 callers, {away}", _rates(distant, 2 * samples, 200))
+        yield f"redis://127.0.0.1:{relay.port}"
     finally:
         relay.end()
-    python = in_turns([*PYTHON, url], (samples,))
-    return rows + _compared(f"{measure}, one Python thread", python, "redis-py's `Lock`")
+
+
+def _rate_rows(url: str, port: int, samples: int) -> list[list[object]]:
+    away = f"Redis {ROUND_TRIP_MS} ms away"
+    rows = _compared(f"{RATE}, one caller", _rates(url, 2 * samples, 1))
+    with _away(port, ROUND_TRIP_MS) as distant:
+        rows += _compared(f"{RATE}, one caller, {away}", _rates(distant, 25, 1))
+        rows += _compared(f"{RATE}, 200 callers, {away}", _rates(distant, 2 * samples, 200))
+    return rows
 
 
 def run(quick: bool, results: Results) -> None:
@@ -108,6 +115,9 @@ def run(quick: bool, results: Results) -> None:
         refusals = _refusals(server.url, samples)
         rates = _rates(server.url, 5 * samples, 16)
         more_rates = _rate_rows(server.url, server.port, samples)
+        python = in_turns([*PYTHON, server.url], (samples // 4,), turns=20)
+        with _away(server.port, 1) as url:
+            near_ms, near_refusals = _times(url, "cost", samples // 4), _refusals(url, samples // 4)
         kills = _kills_ms(server.url, rounds)
     resident, left = _leftovers(count)
     results.round(
@@ -116,8 +126,11 @@ def run(quick: bool, results: Results) -> None:
     rows: list[list[object]] = [
         *_compared("Take and release a free lock, median ms", ms),
         *_compared("Try a taken lock, median ms", refusals, BARE),
-        *_compared("Distinct free keys per second, 16 callers", rates),
+        *_compared("Take and release a free lock, Redis 1 ms away, median ms", near_ms),
+        *_compared("Try a taken lock, Redis 1 ms away, median ms", near_refusals, BARE),
+        *_compared(f"{RATE}, 16 callers", rates),
         *more_rates,
+        *_compared(f"{RATE}, one Python thread", python, REDIS_PY),
         ["Killed holder until its waiter has the lock, median ms", text(percentile(kills, 0.5))],
         ["The same, worst", text(max(kills))],
         [
@@ -130,8 +143,12 @@ def run(quick: bool, results: Results) -> None:
     for scenario, times, rival in (
         ("A free lock", ms, RIVAL),
         ("Trying a taken lock", refusals, BARE),
+        ("A free lock, Redis 1 ms away", near_ms, RIVAL),
+        ("Trying a taken lock, Redis 1 ms away", near_refusals, BARE),
     ):
         ours, theirs = medians(times)
         results.compare(scenario, "µs", 1e3 * ours, rival, 1e3 * theirs)
     ours, theirs = medians(rates)
     results.compare("Free locks, 16 callers", "µs/lock", 1e6 / ours, RIVAL, 1e6 / theirs)
+    ours, theirs = medians(python)
+    results.compare("A free lock in Python", "µs", 1e6 / ours, REDIS_PY, 1e6 / theirs)

@@ -69,7 +69,7 @@ def ratio(row: Comparison) -> str:
     return f"**{shown}**" if row.ours > row.theirs else shown
 
 
-def summary(rows: Sequence[Comparison]) -> str:
+def summary(rows: Sequence[Comparison], other: str) -> str:
     cells = [
         [
             it.scenario,
@@ -79,7 +79,11 @@ def summary(rows: Sequence[Comparison]) -> str:
         ]
         for it in rows
     ]
-    return Table("", ["Scenario", "Interrex", "Rival", "Ratio"], cells).markdown()
+    return Table("", ["Scenario", "Interrex", other, "Ratio"], cells).markdown()
+
+
+def count_higher(rows: Sequence[Comparison]) -> str:
+    return f"{sum(it.ours > it.theirs for it in rows)} of {len(rows)}"
 
 
 def highlights(shown: Sequence[Table]) -> str:
@@ -96,7 +100,9 @@ def tables(name: str, saved: Saved | None) -> str:
 def write(root: pathlib.Path, names: Sequence[str], found: Mapping[str, Saved]) -> None:
     """Write the pages for the sections `names`, of which `found` has those that were run."""
     measured = {name: it.measured for name, it in found.items() if it.measured}
-    rows = [row for it in measured.values() for row in it.comparisons]
+    compared = [row for it in measured.values() for row in it.comparisons]
+    rows = [row for row in compared if not row.is_overhead]
+    overheads = [row for row in compared if row.is_overhead]
     floor_ms = next((it.floor_ms for it in measured.values() if it.floor_ms), None)
 
     caveats = []
@@ -104,18 +110,21 @@ def write(root: pathlib.Path, names: Sequence[str], found: Mapping[str, Saved]) 
         caveats.append("**This is a quick run, with too few rounds to rely on.**")
     if lacking := [f"`{name}`" for name in names if name not in measured]:
         caveats.append(f"**Figures are missing for {', '.join(lacking)}.**")
-    behind = f"Interrex is behind in {sum(it.ours > it.theirs for it in rows)} of {len(rows)}"
+    behind = f"Interrex is behind in {count_higher(rows)}"
+    adds = f"adds to the cost in {count_higher(overheads)}"
     figures = {name: tables(name, found.get(name)) for name in names}
     figures["run"] = "\n\n".join([provenance(found), *caveats])
     image = f"![{picture.caption(floor_ms)}]({pathlib.PurePath(PICTURE).name})"
-    figures["summary"] = f"{summary(rows)}\n\n{behind} comparisons.\n\n{image}"
+    figures["summary"] = f"{summary(rows, 'Rival')}\n\n{behind} comparisons.\n\n{image}"
+    figures["overheads"] = f"{summary(overheads, 'Without it')}\n\nInterrex {adds} comparisons."
 
     (first, _), *later = runs(found)
     origin = f"{len(later) + 1} runs" if later else "one run"
     failovers = [row for row in rows if row.unit == "ms"]
     headline = [
         highlights([table for it in measured.values() for table in it.tables]),
-        f"Measured in {origin} on {first.machine}. {behind} [comparisons]({FIGURES}).",
+        f"Measured in {origin} on {first.machine}. {behind} [comparisons]({FIGURES}) with rivals. "
+        f"Beside a program that runs without it, it {adds}.",
         *caveats,
     ]
     written = {

@@ -54,13 +54,14 @@ class Table:
 
 @dataclass
 class Comparison:
-    """Interrex beside a rival. Less is better."""
+    """Interrex beside a rival, or as an overhead beside a program without it. Less is better."""
 
     scenario: str
     unit: str
     ours: float
     rival: str
     theirs: float
+    is_overhead: bool = False
 
 
 class Results:
@@ -97,6 +98,10 @@ class Results:
     def compare(self, scenario: str, unit: str, ours: float, rival: str, theirs: float) -> None:
         """A row of the summary on the figures page. Failovers, in "ms", are also in the picture."""
         self.comparisons.append(Comparison(scenario, unit, ours, rival, theirs))
+
+    def overhead(self, scenario: str, unit: str, ours: float, plain: str, theirs: float) -> None:
+        """A row of the summary of what Interrex adds to a program that runs without it."""
+        self.comparisons.append(Comparison(scenario, unit, ours, plain, theirs, is_overhead=True))
 
     def close(self) -> None:
         self._rounds.close()

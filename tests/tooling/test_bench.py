@@ -24,6 +24,7 @@ ROWS = [
     Comparison("Killed", "ms", 5, "`slow`", 1250),
     Comparison("Handover", "ms", 12, "fast & co", 4),
     Comparison("Idle", "kB/s", 3, "quiet", 2),
+    Comparison("An add", "µs", 6, "`add`", 5, is_overhead=True),
 ]
 
 
@@ -60,8 +61,9 @@ def test_a_run_fills_the_pages_and_keeps_their_prose(root, found):
     for text, path in ((figures, page.FIGURES), (readme, page.README)):
         assert "an abacus" in text
         assert "behind in 2 of 3" in text
+        assert "adds to the cost in 1 of 1" in text
         assert page.BLOCK.sub("", text) == page.BLOCK.sub("", (ROOT / path).read_text())
-    assert "| Idle |" in figures
+    assert figures.index("| Idle |") < figures.index("What Interrex adds") < figures.index("An add")
     assert "| Killed | 5.00 ms | `slow`: 1.25 s | 0.004 |" in figures
     assert "| Handover | 12.0 ms | fast & co: 4.00 ms | **3.00** |" in figures
     assert "\n\n- All survive.\n\nMeasured in one run" in readme

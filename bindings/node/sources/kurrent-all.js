@@ -38,6 +38,9 @@ const format = ({ position, id }) => `C:${position.commit}/P:${position.prepare}
 const follows = ({ commit, prepare }, cursor) =>
   !cursor || (commit - cursor.position.commit || prepare - cursor.position.prepare) > 0n;
 
+/** A projection's results have ordinary types. @param {KurrentEvent} event */
+const isOfSystem = ({ type, streamId }) => type.startsWith('$') || streamId.startsWith('$');
+
 /** Gives a subscription's events, checkpoints and changes of state in the order in which the server sent them. */
 class Subscription {
   #stream;
@@ -106,19 +109,46 @@ async function lastBefore(reader, ms) {
 }
 
 /**
+ * Positions are byte offsets, so in another log one can lie inside a record. The client reports a read from there as an outage,
+ * and only a subscription's error keeps the server's text.
+ *
+ * @param {any} client @param {KurrentReader} reader @param {Cursor} cursor @param {AbortSignal} signal
+ */
+async function isInsideRecord(client, reader, cursor, signal) {
+  await before(reader, 'end', 1);
+  const subscription = new Subscription(client, undefined, cursor);
+  try {
+    await subscription.next(signal);
+    return false;
+  } catch (error) {
+    return String(error).includes('InvalidPosition');
+  } finally {
+    subscription.close();
+  }
+}
+
+/**
  * A subscription from beyond the log's end would silently skip every event up to there.
  *
- * @param {KurrentReader} reader @param {Cursor | undefined} cursor @param {number | null} [completeAt]
+ * @param {any} client @param {KurrentReader} reader @param {Cursor | undefined} cursor @param {AbortSignal} signal
+ * @param {number | null} [completeAt]
  */
-async function checkCursor(reader, cursor, completeAt) {
-  const [found] = await reader.all({ fromPosition: cursor?.position ?? START, maxCount: 1 });
+async function checkCursor(client, reader, cursor, signal, completeAt) {
+  /** @param {string} problem */
+  const stop = (problem) => reader.stop(problem, completeAt, (ms) => lastBefore(reader, ms), true);
+  const [found] = await reader
+    .all({ fromPosition: cursor?.position ?? START, maxCount: 1 })
+    .catch(async (error) => {
+      if (!cursor || !(await isInsideRecord(client, reader, cursor, signal))) throw error;
+      throw await stop("was replaced or has gone back: the feed's position is inside a record");
+    });
   if (!cursor) return;
   // A later event means that the cursor's was scavenged.
   if (found && (!cursor.id || cursor.id === found.id || follows(found.position, cursor))) return;
   const problem = found
     ? "was replaced or has gone back: another event is at the feed's position"
     : "has gone back: it ends before the feed's position";
-  throw await reader.stop(problem, completeAt, (ms) => lastBefore(reader, ms), true);
+  throw await stop(problem);
 }
 
 /** @param {any} filter */
@@ -144,7 +174,8 @@ function kurrentAll(client, filter, toJobs) {
     const { after, signal, leadership } = context;
     let cursor = parse(after);
     const reader = new KurrentReader(client, '$all', signal);
-    const check = () => checkCursor(reader, cursor, reports.get(leadership)?.state.completeAt);
+    const check = () =>
+      checkCursor(client, reader, cursor, signal, reports.get(leadership)?.state.completeAt);
     await check();
     const subscription = new Subscription(client, filter, cursor);
     /** @type {Place | undefined} Nothing between the cursor and this needs a job. */
@@ -157,7 +188,7 @@ function kurrentAll(client, filter, toJobs) {
         const message = await subscription.next(signal);
         const event = message?.event;
         isLive = message?.isLive ?? isLive;
-        if (event && !event.type.startsWith('$')) {
+        if (event && !isOfSystem(event)) {
           const position = format(event);
           const jobs = await jobsOf(toJobs, event, position, signal);
           [cursor, scanned] = [event, undefined];

@@ -48,7 +48,8 @@ export type KurrentFilter = { filterOn: string; checkpointInterval: number } & (
 
 /**
  * Follows a stream of KurrentDB, and stops the feed if unread events are gone or the stream was replaced. System events and links
- * to deleted events give no job. In `$all`, no link gives a job, and deleted events go unnoticed.
+ * to deleted events give no job. In `$all`, no link gives a job, nor does a stream whose name begins with `$`, and deleted
+ * events go unnoticed.
  *
  * @param client - A `KurrentDBClient` of `@kurrent/kurrentdb-client`.
  */

@@ -64,6 +64,7 @@ describe('kurrentStream on $all', { concurrency: 4, timeout: 120_000 }, () => {
     log.append([1]);
     log.link();
     log.append([2]);
+    log.append([0], 'Result', undefined, undefined, '$projections-totals-result');
     log.append([0, 0], '$epoch-information');
     const items = [...(await run.read(2)), ...(await run.read())];
     assert.deepEqual(numbers(items), [1, 2]);
@@ -88,6 +89,17 @@ describe('kurrentStream on $all', { concurrency: 4, timeout: 120_000 }, () => {
       for (const run of [running, follow(position)])
         await assert.rejects(run.read(1), { message, mayBeHidden: true });
     });
+
+  it('so does one that has grown past the position with records of other sizes', async (t) => {
+    const { log, follow } = await setUp(t, PLACED);
+    log.append([1, 2, 3]);
+    const { position } = (await follow().read(3))[2];
+    log.restore(1);
+    log.resize();
+    log.append([4, 5, 6]);
+    const stop = { message: /replaced or has gone back.*inside a record/, mayBeHidden: true };
+    await assert.rejects(follow(position).read(1), stop);
+  });
 
   it("a scavenge of the position's event stops nothing", async (t) => {
     const { log, follow } = await setUp(t, PLACED);

@@ -50,10 +50,11 @@ class Log {
   starts = [];
   window = 32;
   end = 100;
+  resizedFrom = Infinity;
 
-  append(values, type = 'Placed', created = CREATED, target = undefined) {
+  append(values, type = 'Placed', created = CREATED, target = undefined, home = undefined) {
     for (const data of values) {
-      const [at, stream] = [this.end, `${type.toLowerCase()}-${data}`];
+      const [at, stream] = [this.end, home ?? `${type.toLowerCase()}-${data}`];
       const event = record(stream, 0, type, data, {}, created);
       event.setCommitPosition(`${at}`).setPreparePosition(`${at}`);
       this.events.push({ at, stream, type, event, target });
@@ -74,11 +75,21 @@ class Log {
     this.events.length = count;
   }
 
+  /** Later records begin at other offsets than those of the lost ones. */
+  resize() {
+    this.resizedFrom = this.end;
+    this.end += 37;
+  }
+
   read(call, options) {
     const all = options.getAll();
     const position = all.getPosition();
     const commit = all.hasEnd() ? Infinity : Number(position?.getCommitPosition() ?? 0);
     const prepare = all.hasEnd() ? Infinity : Number(position?.getPreparePosition() ?? 0);
+    if (commit % 100 !== this.end % 100 && commit > this.resizedFrom && commit < this.end) {
+      const details = 'Unexpected ReadAllResult: InvalidPosition';
+      return call.emit('error', { code: grpc.status.UNKNOWN, details });
+    }
     const reply = ({ event, target }) =>
       target && options.getResolveLinks() ? response(target, event) : response(event);
     const isAfter = ({ at }) => at > commit || (at === commit && at > prepare);

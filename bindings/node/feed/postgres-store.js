@@ -10,6 +10,7 @@ const { print } = require('../fence/token.js');
 const { guardOf } = require('../queue/bypass.js');
 const { overlay } = require('../queue/overlay.js');
 const { Database, fill } = require('../queue/postgres-database.js');
+const { counterOf, unmetered } = require('./meter.js');
 const { ANSWER_MS } = require('./reach.js');
 
 /** @import { Token } from '../index.js' */
@@ -71,6 +72,7 @@ class PostgresStore {
   #database;
   #common;
   #addBulk;
+  #queue;
 
   /**
    * @param {any} queue @param {string} name @param {string} election
@@ -96,8 +98,9 @@ class PostgresStore {
     );
     // The prototype's, because the queue may be a view, whose own method is fenced.
     this.#addBulk = Object.getPrototypeOf(queue).addBulk.bind(
-      Object.create(queue, { backend: { value: recording } }),
+      unmetered(Object.create(queue, { backend: { value: recording } })),
     );
+    this.#queue = queue;
   }
 
   /** @type {Store['prepare']} */
@@ -112,7 +115,8 @@ class PostgresStore {
     /** @type {Recorded | undefined} */
     const recorded = built[0]?.id;
     if (typeof recorded?.text !== 'string' || built.length !== jobs.length) throw unsupported();
-    return { position, jobs: jobs.map(() => recorded), bytes: recorded.text.length };
+    const count = counterOf(this.#queue, built);
+    return { position, jobs: jobs.map(() => recorded), bytes: recorded.text.length, count };
   }
 
   /** @type {Store['read']} */

@@ -14,6 +14,7 @@ const tokens = require('../fence/token.js');
 const { withAdvice } = require('../queue/advice.js');
 const { addersOf } = require('../queue/one-script.js');
 const { pack } = require('../queue/pack.js');
+const { counterOf, unmetered } = require('./meter.js');
 const { Connection } = require('./connection.js');
 
 /** @import { Token } from '../index.js' */
@@ -33,6 +34,7 @@ class RedisStore {
   #register;
   #checksWorkers;
   #addBulk;
+  #queue;
   #isProbed = false;
   /** @type {Connection | undefined} Kept, so that a live event is sent without awaiting the client. */
   #connection;
@@ -54,7 +56,8 @@ class RedisStore {
     this.#register = `${this.key}:fence:${encodeURIComponent(election)}${suffix}`;
     // The prototype's, because the queue may be a view, whose own method is fenced.
     const recording = library.withClient(this.#recorder());
-    this.#addBulk = Object.getPrototypeOf(queue).addBulk.bind(recording);
+    this.#addBulk = Object.getPrototypeOf(queue).addBulk.bind(unmetered(recording));
+    this.#queue = queue;
     Promise.resolve(library.client()).then(bindSocketTimeout, () => {}); // the queue reports its failure
   }
 
@@ -117,9 +120,10 @@ class RedisStore {
         throw refusal("a job's name", name, 'a string', '');
       return { name, data, opts: { ...opts, interrex } };
     });
+    const built = signed.length > 0 ? await this.#addBulk(signed) : [];
     /** @type {Entry} */
-    const entry = { position, jobs: [], bytes: 0 };
-    for (const { id: call } of signed.length > 0 ? await this.#addBulk(signed) : []) {
+    const entry = { position, jobs: [], bytes: 0, count: counterOf(this.#queue, built) };
+    for (const { id: call } of built) {
       if (!this.#library.scripts.has(call?.script)) throw this.#unsupported();
       entry.jobs.push(call);
       for (const argument of call.args) entry.bytes += argument?.length ?? 0;

@@ -60,6 +60,8 @@ export interface Entry {
   /** It only gives a starting position, and is no event. */
   isStart?: boolean;
   checkpoints?: string;
+  /** Counts its jobs in the queue's telemetry. */
+  count?: (() => void) | undefined;
 }
 
 /** With a token, a call is fenced. */

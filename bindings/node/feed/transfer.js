@@ -195,7 +195,7 @@ class Transfer {
     if (verdict === 'disordered') throw this.#stopAt(item.position);
     if (verdict === 'unmoved') activity.noteIdle();
     if (verdict === 'redelivered') {
-      entry = { ...entry, jobs: [], bytes: 0 };
+      entry = { ...entry, jobs: [], bytes: 0, count: undefined };
       warnOnce(
         'redelivery',
         `has delivered the event at ${describe(item.position)} again, which gets no second job. If that was ` +
@@ -299,6 +299,10 @@ class Transfer {
     const stored = (this.#stored = await reach.answer(request, leadership, { isWrite: true }));
     this.#jobsInFlight = 0;
     if (stored.stamp !== stamp) return false;
+    for (const { position, count } of entries) {
+      if (stored.cause && position === stored.refused) break;
+      count?.();
+    }
     report.noteStored(stored, leadership.term);
     if (stored.cause) {
       const feedPosition = decode(stored.refused);

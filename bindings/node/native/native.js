@@ -150,7 +150,8 @@ function load(found) {
         'it where the bundle runs. Do the same for prom-client and node-cron, whose registries it shares with the ' +
         'application: --external:interrex --external:prom-client --external:node-cron (esbuild), or the pattern ' +
         '/^(interrex|prom-client|node-cron)(\\/|$)/ in externals, with externalsType: "commonjs" (webpack), or in ' +
-        'external (Rollup, Vite, tsup)',
+        'external (Rollup, Vite, tsup). A single executable cannot load a package: copy the file that ' +
+        "require('interrex').versions.addon names, and set INTERREX_ADDON to the copy's path",
     );
   }
   const { root, version, optionalDependencies } = found;

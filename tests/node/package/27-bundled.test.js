@@ -50,6 +50,7 @@ async function says(t, file, text) {
   const told = lines.join('\n');
   assert.match(told, /^InterrexError UNSUPPORTED interrex was bundled into /, errors);
   assert.match(told, /--external:interrex/);
+  assert.match(told, /single executable.*INTERREX_ADDON/);
   assert.doesNotMatch(told, /node-gyp/); // there is nothing to build in a bundle
   return told;
 }

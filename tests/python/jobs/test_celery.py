@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import selectors
 import signal
 import socket
@@ -40,6 +41,7 @@ app.conf.update(
     }},
     interrex_heartbeat=0.1,
     interrex_timeout=0.8,
+    interrex_liveness_file=f"alive-{{os.getpid()}}",
 )
 
 @app.task(name="tell")
@@ -224,6 +226,40 @@ def app(**settings):
     made = Celery("project", broker=settings.pop("broker", "redis://127.0.0.1/0"))
     made.conf.update(settings)
     return made
+
+
+def test_the_probe_of_the_manual_passes_for_every_beat_that_does_not_hang(own_redis, tmp_path):
+    page = (pathlib.Path(__file__).parents[3] / "docs/languages/celery.md").read_text()
+    (probe,) = re.findall(r"command: \['sh', '-c', '(.*)'\]", page)
+
+    def passes(beat):
+        command = probe.replace("/tmp/beat-alive", f"alive-{beat.pid}")
+        return subprocess.run(["sh", "-c", command], cwd=tmp_path).returncode == 0
+
+    beats = [leader := Beat(tmp_path, own_redis.url)]
+    try:
+        leader.says("this member is now the leader")
+        beats.append(standby := Beat(tmp_path, own_redis.url))
+        standby.says("this beat stands by")
+        for beat in beats:
+            os.utime(tmp_path / f"alive-{beat.pid}", (0, 0))
+        eventually(lambda: all(map(passes, beats)))
+        leader.process.send_signal(signal.SIGSTOP)
+        standby.says("this member is now the leader")
+        os.utime(tmp_path / f"alive-{leader.pid}", (0, 0))
+        Sent(own_redis).a_round_of(standby)
+        assert (passes(leader), passes(standby)) == (False, True)
+    finally:
+        for beat in beats:
+            beat.process.kill()
+            beat.process.wait()
+
+
+def test_a_liveness_file_that_cannot_be_written_is_refused(tmp_path):
+    app = Celery("shop", broker="redis://127.0.0.1:1")
+    app.conf.interrex_liveness_file = tmp_path / "missing/alive"
+    with pytest.raises(ConfigError, match=r"interrex_liveness_file is .*missing/alive"):
+        LeaderScheduler(app)
 
 
 def test_its_settings(monkeypatch):

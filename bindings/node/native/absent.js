@@ -22,7 +22,7 @@ function absentAddon(reason, version = '') {
     version,
     file: '',
     limits: { meta: 3072, message: 65_536, value: 65_536, priority: 1_000_000, jobName: 1024 },
-    defaults: { grace: 60_000, callTimeout: 30_000 },
+    defaults: { grace: 60_000, callTimeout: 30_000, signalGrace: 100 },
     options: [{ key: 'drain_limit_ms', name: 'drain_limit', default: '5000' }], // read at import
     trim,
     nearest: () => null,

@@ -177,7 +177,8 @@ describe('a steady leader', () => {
         );
         await child.line('leads');
         const standby = await started(t, options);
-        await until(() => standby.metrics().operations > 12, 'it has followed the leader');
+        await until(() => standby.leader(), 'it knows the leader');
+        await sleep(12 * STEADY.heartbeat);
         child.kill('SIGSTOP');
         await sleep(500);
         assert.equal(standby.isLeader(), false);

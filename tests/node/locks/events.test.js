@@ -38,6 +38,7 @@ const inRedis = (server) => {
   return {
     names: (name) => each(name, 'found[#found + 1] = key'),
     rows: (name) => each(name, `found[#found + 1] = redis.call('HKEYS', key)`),
+    beats: (name) => each(name, `found[#found + 1] = redis.call('HGET', key, 'beat') or nil`),
     lose: (name) => each(name, `redis.call('DEL', key)`),
     age: (name) =>
       each(
@@ -54,6 +55,7 @@ const inPostgres = (server) => {
     names: (name, space = 'interrex') => server.say(`SELECT name FROM ${space}_ledger ${of(name)}`),
     rows: (name) =>
       server.say(`SELECT jsonb_object_keys(members) FROM interrex_ledger ${of(name)}`),
+    beats: (name) => server.say(`SELECT beat FROM interrex_ledger ${of(name)}`),
     lose: (name) => server.say(`DELETE FROM interrex_ledger ${of(name)}`),
     age: (name) =>
       server.say(
@@ -157,8 +159,11 @@ for (const [kind, start, inspect] of KINDS) {
         assert.doesNotMatch(await stored.rows(options.name), /[0-9a-f]{32}/);
         assert.equal(await (await started(t, { ...options, candidate: false })).lock('job'), null);
         if (isLost) await stored.lose(options.name);
+        const before = await stored.beats(options.name);
         await store.reset();
-        await (isLost ? until(() => signal.aborted, 'it is aborted') : untilRows(options, 1));
+        if (isLost) await until(() => signal.aborted, 'it is aborted');
+        else await until(async () => (await stored.beats(options.name)) !== before, 'it renews');
+        if (!isLost) assert.doesNotMatch(await stored.rows(options.name), /[0-9a-f]{32}/);
         assert.equal(election.isLeader() && !signal.aborted, !isLost);
         finish();
         await ran;

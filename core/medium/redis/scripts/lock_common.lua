@@ -28,13 +28,13 @@ local function delete(key)
     end
 end
 
--- An error is that lock's answer, and does not stop the others.
-local function each_lock(epoch, body)
+-- An error makes `on_error` that lock's answer, and does not stop the others.
+local function each_lock(epoch, on_error, body)
     local answers = {epoch}
     for at = first_key, epoch == ARGV[2] and #KEYS or 0, 2 do
         record_key, members_key = KEYS[at], KEYS[at + 1]
         local done, result = pcall(body, #answers)
-        answers[#answers + 1] = done and result or FAILED
+        answers[#answers + 1] = done and result or on_error
     end
     return answers
 end

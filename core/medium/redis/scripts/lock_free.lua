@@ -31,7 +31,7 @@ if is_plain and may_delete(KEYS[2]) then
         if #deleted == 0 or type(try('DEL', unpack(deleted))) == 'number' then
             for at = 1, #terms do
                 answers[at + 1] = answers[at + 1] or
-                    try('HSET', KEYS[2 * at], 'session', '', 'process', '', 'label', '') ~= 0 and FAILED or
+                    try('HSET', KEYS[2 * at], 'session', '', 'process', '', 'label', '') ~= 0 and UNKNOWN or
                     terms[at] - now < EARLY_MS and EARLY or DONE
             end
             if #deleted > 0 then
@@ -51,7 +51,7 @@ return run(function()
     primary()
     local stored = call('HMGET', store_key, 'epoch', 'least_term')
     local epoch, least, deleted, now = stored[1] or present_epoch(), tonumber(stored[2]) or 0, {}, nil
-    local answers = each_lock(epoch, function(at)
+    local answers = each_lock(epoch, UNKNOWN, function(at)
         local session, mode = ARGV[2 * at + 1], ARGV[2 * at + 2]
         local held = call('HMGET', record_key, 'incarnation', 'session', 'term', 'epoch')
         local is_own = held[2] == session and (held[4] == epoch or mode ~= '0')

@@ -2,7 +2,7 @@
 -- free locks. So TAKE and FREE begin with that case. Before any write, they leave whatever differs from it, or fails, to
 -- the general code that follows.
 local KEYS, ARGV, try = KEYS, ARGV, redis.pcall
-local DONE, EARLY, CONTENDED, FAILED = -1, -2, -4, -6 -- irx__item_status, negated
+local UNKNOWN, DONE, EARLY, CONTENDED, FAILED = 0, -1, -2, -4, -5 -- irx__item_status, negated
 local is_plain = #KEYS % 2 == 1 and not string.find(ARGV[#ARGV], ' ', 1, true) -- no WAIT, and no command is lacking
 
 -- The time, the same as a string, and the least term. Nothing unless this is the primary of the sender's epoch.

@@ -5,7 +5,7 @@
 
 return run(function()
     local used, beat = string.format('%.0f', unix_ms()), tonumber(ARGV[3])
-    return each_lock(present_epoch(), function(at)
+    return each_lock(present_epoch(), UNKNOWN, function(at)
         local held = call('HMGET', record_key, 'format', 'session', 'beat')
         if held[1] ~= '1' or held[2] ~= ARGV[4 + at] or tonumber(held[3]) >= beat then
             return FAILED

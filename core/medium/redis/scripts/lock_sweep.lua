@@ -36,7 +36,7 @@ return run(function()
     if #KEYS < first_key then
         return list_due(epoch, now)
     end
-    return each_lock(identified_epoch(string.sub(redis.sha1hex(epoch .. now), 1, 32)), function()
+    return each_lock(identified_epoch(string.sub(redis.sha1hex(epoch .. now), 1, 32)), UNKNOWN, function()
         local done, unused = pcall(function() return is_unused(read_record(), now) end)
         if done and unused then
             local term = tonumber(call('HGET', record_key, 'term')) or 0

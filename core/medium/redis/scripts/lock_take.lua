@@ -70,7 +70,7 @@ return run(function()
     local now, epoch, least = unix_ms(), checked_epoch()
     local first = math.max(now, least)
     local used, due, index = string.format('%.0f', now), string.format('%.0f', now + ARGV[3] / 1000000), {}
-    local answers = each_lock(epoch, function(at)
+    local answers = each_lock(epoch, FAILED, function(at)
         local session, term, refusal = ARGV[10 + at], first, nil
         if call('EXISTS', record_key, members_key) > 0 then
             term, refusal = next_term(now, first)

@@ -52,6 +52,13 @@ EXPIRY_FENCED           -
 EXPIRY_FIRST_ONLY       -
 EXPIRY_AFTER_OUTAGE     -
 EXPIRY_STEP_TOLD        -
+QUIET_SIGHT             -
+QUIET_END               -
+QUIET_UNDATED           -
+QUIET_TIMED             -
+QUIET_TIMED_EPOCH       -
+QUIET_TIMED_FAST        -
+QUIET_SEEN              -
 EPOCH_STEP_DOWN         liveness            lease  safe store,network     5000  0
 EPOCH_NEW_SIGHT         exclusion           lease  safe store             5000  0
 DEADLINE_FIRST          order               lease  fast members           5000  0

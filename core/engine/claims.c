@@ -100,7 +100,9 @@ static opening record_opening(const irx_engine *e)
         votes.grounds = IRX__BY_VOTES;
         return votes;
     }
-    if (irx__expiry(e) < irx__hold_end(e) && e->now_ns < irx__hold_end(e)) {
+    const bool is_dated =
+        e->quiet.renewals == IRX__RENEWALS_WRITTEN || IRX__LEFT_OUT(QUIET_UNDATED);
+    if (is_dated && irx__expiry(e) < irx__hold_end(e) && e->now_ns < irx__hold_end(e)) {
         opening expired = after(irx__expiry(e), "its lease has run out");
         expired.grounds = IRX__BY_EXPIRY;
         return expired;

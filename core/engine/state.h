@@ -15,6 +15,7 @@
 #include "engine/expiry.h"
 #include "engine/lost_locks.h"
 #include "engine/preference.h"
+#include "engine/quiet.h"
 #include "engine/rules.h"
 #include "engine/tries.h"
 #include "interrex_engine.h"
@@ -127,6 +128,9 @@ struct irx_engine {
     irx__sight recalled;   /* from before this start */
     int64_t sight_ns;      /* when the newest sight was first received */
     int64_t received_ns;   /* when the record was last received, changed or not */
+    irx__quiet quiet;      /* what the store said of the record */
+    irx__quiet noted;      /* what it says of the one that is being received */
+    int64_t alive_ns;      /* when the record last changed, or a quiet renewal was seen */
     int64_t never_held_ns; /* since when it was seen as never held, without a break */
     bool life_seen;        /* this session received a held record, or another incarnation */
     irx_id incarnation_seen;

@@ -72,13 +72,24 @@ static void note_write(irx_election *e, irx_op_kind kind, const irx_result *resu
     }
 }
 
+/* Its Unix time, or 0 if that is unknown. */
+static int64_t last_renewal_ms(const irx_election *e)
+{
+    const irx__quiet *quiet = &e->seat.quiet;
+    if (quiet->last_ns != 0) {
+        return (irx__clock_wall_ns() - (irx__clock_boot_ns() - quiet->last_ns)) / 1000000;
+    }
+    const bool is_dated = quiet->renewals == IRX__RENEWALS_WRITTEN && e->beat >= DATED_BEAT_LEAST &&
+                          e->beat <= INT64_MAX;
+    return is_dated ? (int64_t)e->beat : 0;
+}
+
 void irx__onsets_note_result(irx_election *e, irx_op_kind kind, const irx_result *result)
 {
     if (e->owner) {
         return;
     }
-    const bool is_dated = e->beat >= DATED_BEAT_LEAST && e->beat <= INT64_MAX;
-    atomic_store(&e->onsets.renewed_ms, is_dated ? (int64_t)e->beat : 0);
+    atomic_store(&e->onsets.renewed_ms, last_renewal_ms(e));
     if (result->has_record) {
         e->onsets.has_lease_lapsed = has_lease_lapsed(e, &result->record);
     }

@@ -2,13 +2,13 @@
 
 import pytest
 
-from .operators import BACKENDS
 from .processes import until
 from .releases import ROOT
 from .stores import STORES, Redis
 from .workers import FEEDS, Worker
 
-pytestmark = pytest.mark.parametrize("backend", BACKENDS)
+# On etcd an old standby cannot see a new leader renew, so all members stop for the upgrade.
+pytestmark = pytest.mark.parametrize("backend", ["redis", "postgres"])
 
 
 @pytest.fixture

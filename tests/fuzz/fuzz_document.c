@@ -11,10 +11,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length);
 static char *reprint_record(irx__span text, size_t *length)
 {
     irx_record record;
-    irx_id marker;
+    irx__document_leases leases;
     const bool ours =
-        irx__document_read_record(text, &record, &marker) == 0 && record.format <= IRX_FORMAT;
-    return ours ? irx__document_print_record(&record, marker, length) : NULL;
+        irx__document_read_record(text, &record, &leases) == 0 && record.format <= IRX_FORMAT;
+    return ours ? irx__document_print_record(&record, leases, length) : NULL;
 }
 
 static char *reprint_table(irx__span text, size_t *length)

@@ -165,6 +165,12 @@ static void on_warning(void *owner, const irx_error *what)
 peer *peer_new(const irx_medium_class *class, struct ev_loop *loop, const char *url,
                const char *namespace_name)
 {
+    return peer_new_paced(class, loop, url, namespace_name, 300);
+}
+
+peer *peer_new_paced(const irx_medium_class *class, struct ev_loop *loop, const char *url,
+                     const char *namespace_name, int heartbeat_ms)
+{
     peer *p = calloc(1, sizeof *p);
     irx_error error;
     assert_non_null(p);
@@ -177,7 +183,7 @@ peer *peer_new(const irx_medium_class *class, struct ev_loop *loop, const char *
     const irx_medium_config config = {
         .url = &p->url,
         .namespace_name = p->namespace_name,
-        .heartbeat_ns = 300 * INT64_C(1000000),
+        .heartbeat_ns = heartbeat_ms * INT64_C(1000000),
         .max_members = PEER_MEMBERS_MAX,
         .create_table = true,
         .loop = loop,

@@ -82,7 +82,10 @@ typedef struct peer {
 /* Opens a medium and connects nothing. */
 peer *peer_new(const irx_medium_class *class, struct ev_loop *loop, const char *url,
                const char *namespace_name);
-/* As above, and both channels are up. */
+/* The same with another heartbeat than 300 ms. */
+peer *peer_new_paced(const irx_medium_class *class, struct ev_loop *loop, const char *url,
+                     const char *namespace_name, int heartbeat_ms);
+/* As peer_new, and both channels are up. */
 peer *peer_open(const irx_medium_class *class, struct ev_loop *loop, const char *url,
                 const char *namespace_name);
 void peer_connect(peer *p, irx_channel channel);

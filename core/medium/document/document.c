@@ -10,6 +10,7 @@
 #include "base/base64.h"
 #include "medium/server/record.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,6 +19,13 @@
 /* Labels are bytes to us, whatever they are to others. */
 #define WRITING YYJSON_WRITE_ALLOW_INVALID_UNICODE
 #define READING YYJSON_READ_ALLOW_INVALID_UNICODE
+
+/* The format of a record that names a beacon. Its beat stands still, so a release that knows no beacons
+ * would take it from a living holder. Such a release never claims a record of a newer format. */
+#define QUIET_FORMAT "2"
+static_assert(IRX_FORMAT == 1, "the next format has to skip QUIET_FORMAT");
+
+enum { BEACON_MOST_S = 600 };
 
 /* ---- printing -------------------------------------------------------------------------------- */
 
@@ -70,19 +78,36 @@ static char *print(yyjson_mut_doc *document, bool whole, size_t *length)
     return text;
 }
 
-char *irx__document_print_record(const irx_record *record, irx_id marker, size_t *length)
+static bool add_beacon(yyjson_mut_doc *document, yyjson_mut_val *to, irx__document_leases leases)
 {
+    char room[FIELD_MAX];
+    return yyjson_mut_obj_add_strcpy(document, to, "beacon", irx__id_text(leases.beacon, room)) &&
+           yyjson_mut_obj_add_strcpy(document, to, "beacon_ttl",
+                                     print_number((uint64_t)leases.beacon_s, room)) &&
+           yyjson_mut_obj_add_strcpy(document, to, "stopwatch",
+                                     print_number((uint64_t)leases.stopwatch, room));
+}
+
+char *irx__document_print_record(const irx_record *record, irx__document_leases leases,
+                                 size_t *length)
+{
+    const bool is_quiet = !irx_id_none(leases.beacon);
     char room[FIELD_MAX];
     yyjson_mut_doc *document = yyjson_mut_doc_new(NULL);
     yyjson_mut_val *root = document ? yyjson_mut_obj(document) : NULL;
     bool whole = root;
     yyjson_mut_doc_set_root(document, root);
     for (int field = 0; whole && field < IRX__FIELDS; field++) {
-        whole = yyjson_mut_obj_add_strcpy(document, root, irx__field_names[field],
-                                          print_field((irx__field)field, record, room));
+        const char *text = is_quiet && field == IRX__FIELD_FORMAT
+                               ? QUIET_FORMAT
+                               : print_field((irx__field)field, record, room);
+        whole = yyjson_mut_obj_add_strcpy(document, root, irx__field_names[field], text);
     }
-    if (whole && !irx_id_none(marker)) {
-        whole = yyjson_mut_obj_add_strcpy(document, root, "marker", irx__id_text(marker, room));
+    if (whole && is_quiet) {
+        whole = add_beacon(document, root, leases);
+    } else if (whole && !irx_id_none(leases.marker)) {
+        whole =
+            yyjson_mut_obj_add_strcpy(document, root, "marker", irx__id_text(leases.marker, room));
     }
     return print(document, whole, length);
 }
@@ -139,21 +164,38 @@ static yyjson_doc *parse(irx__span text)
     return yyjson_read(text.text, text.length, READING);
 }
 
-int irx__document_read_record(irx__span text, irx_record *record, irx_id *marker)
+static irx__document_leases read_leases(yyjson_val *root)
+{
+    irx_id id;
+    uint64_t beacon_s, stopwatch;
+    if (irx__span_is(text_of(root, "format"), QUIET_FORMAT) &&
+        irx__read_id(text_of(root, "beacon"), false, &id) &&
+        irx__read_exact_number(text_of(root, "beacon_ttl"), BEACON_MOST_S, &beacon_s) &&
+        irx__read_exact_number(text_of(root, "stopwatch"), INT64_MAX, &stopwatch)) {
+        return (irx__document_leases){
+            .beacon = id, .beacon_s = (int64_t)beacon_s, .stopwatch = (int64_t)stopwatch};
+    }
+    const bool has_marker = irx__read_id(text_of(root, "marker"), false, &id);
+    return (irx__document_leases){.marker = has_marker ? id : (irx_id){0}};
+}
+
+int irx__document_read_record(irx__span text, irx_record *record, irx__document_leases *leases)
 {
     yyjson_doc *document = parse(text);
     yyjson_val *root = yyjson_doc_get_root(document);
     irx_record read = {0};
     bool ours = root;
+    if (leases) {
+        *leases = read_leases(root);
+    }
     for (int field = 0; ours && field < IRX__FIELDS; field++) {
         irx__span found = text_of(root, irx__field_names[field]);
         ours = found.text && irx__read_field((irx__field)field, found, &read);
-        if (read.format > IRX_FORMAT) {
+        if (leases && !irx_id_none(leases->beacon)) {
+            read.format = IRX_FORMAT;
+        } else if (read.format > IRX_FORMAT) {
             ours = true; /* what it lacks or has is not ours to judge */
         }
-    }
-    if (marker && !irx__read_id(text_of(root, "marker"), false, marker)) {
-        *marker = (irx_id){0};
     }
     yyjson_doc_free(document);
     if (!ours) {

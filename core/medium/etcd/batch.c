@@ -95,7 +95,7 @@ static void take_answer(irx_medium *medium, irx__etcd_answer *answer)
     free(present.all);
 }
 
-/* The renewal of a steady lease is never routine. */
+/* The renewal of a steady lease is routine only with a beacon. */
 static bool renews(const irx__etcd_batch *batch)
 {
     for (const irx__etcd_seat *mine = batch->sent.first; mine; mine = mine->next) {
@@ -196,6 +196,7 @@ static void write_renewals(irx_medium *medium, irx__etcd_txn *txn)
 {
     irx__etcd_batch *batch = &medium->batch;
     size_t items = 0;
+    irx_id beacon = {0};
     for (irx__etcd_seat *mine = batch->waiting.first, *next; mine && !is_full(batch, items, txn);
          mine = next) {
         next = mine->next;
@@ -203,6 +204,7 @@ static void write_renewals(irx_medium *medium, irx__etcd_txn *txn)
             next = add_part(medium, mine, 0);
             items += 1u + mine->is_hinted + mine->effect.beats;
             irx__etcd_write_conditions(medium, mine, &mine->calls.first->op, txn);
+            irx__etcd_if_beacon(medium, mine, &beacon, txn);
         }
     }
     irx__etcd_then(txn);

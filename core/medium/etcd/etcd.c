@@ -69,7 +69,7 @@ static void close_channel(irx_medium *medium, irx_channel channel)
         irx__etcd_close_lane(&medium->lanes[IRX_ETCD_NEWS]);
         return;
     }
-    medium->is_up = medium->is_looking = medium->sweep.is_asking = false;
+    medium->is_up = medium->is_looking = medium->is_timing = medium->sweep.is_asking = false;
     for (irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
         irx__etcd_seat *mine = seat->data;
         irx__etcd_drop(medium, mine);
@@ -275,6 +275,7 @@ static int etcd_attach(irx_medium *medium, irx_seat *seat, irx_error *error)
 static void etcd_detach(irx_medium *medium, irx_seat *seat)
 {
     irx__etcd_drop(medium, seat->data);
+    irx__etcd_leave_beacon(medium, seat->data);
     irx__etcd_leave_table(seat->data);
     irx__server_detach(medium, seat);
 }

@@ -7,7 +7,7 @@
 #include <yyjson/yyjson.h>
 
 enum {
-    UNCOMPACTED_SHARE = 16, /* one election fills this part of the default quota in 19 hours */
+    UNCOMPACTED_SHARE = 16, /* a fast election fills this part of the default quota in 19 hours */
     UNCOMPACTED_S = 2 * 24 * 3600 /* longer than the usual retention periods */
 };
 

@@ -3,6 +3,7 @@
 #define IRX_ETCD_H
 
 #include "base/url_parts.h"
+#include "medium/document/document.h"
 #include "medium/etcd/answer.h"
 #include "medium/etcd/history.h"
 #include "medium/etcd/txn.h"
@@ -67,6 +68,16 @@ typedef struct irx__etcd_pass {
     bool keeps_earlier;           /* a lease that is timed from `earlier` has not run out */
 } irx__etcd_pass;
 
+/* What a seat has seen of the beacon that a record names. */
+typedef struct irx__etcd_sight {
+    irx_id beacon;
+    bool has_ended;     /* a reading has lacked it */
+    int64_t since_ns;   /* a reading on this connection had it then; 0: none has */
+    bool shows_renewal; /* it has outlasted its lease since then, and no result has told that yet */
+    bool is_timed;      /* the stopwatch was read after its end */
+    int64_t last_ns;    /* as in irx__quiet */
+} irx__etcd_sight;
+
 /* seat->data: what we know of its election, and what waits to be done there. */
 struct irx__etcd_seat {
     irx_seat *seat;
@@ -87,12 +98,17 @@ struct irx__etcd_seat {
     int64_t record_revision;
     int64_t table_revision; /* on which the guess rests */
     int64_t value_revision;
-    irx_id marker; /* that the record names */
-    irx_id absent; /* a presence of ours that the store did not have */
+    irx__document_leases leases; /* that the record names */
+    irx_id asked_beacon;         /* by the last reading */
+    irx__etcd_sight sight;
+    irx_id relies_on;   /* a beacon of ours that the stored record may name */
+    int64_t renewed_ns; /* when its last claim or renewal was confirmed */
+    irx_id absent;      /* a presence of ours that the store did not have */
     /* The first call, as it was carried out on that. */
     bool is_guess;      /* it has changed `kept`, which etcd is yet to confirm */
     bool checks_self;   /* it follows from whether its sender is present */
     bool is_fresh;      /* what it rests on was read for this call */
+    bool is_quiet;      /* a renewal that writes nothing */
     bool is_routine;    /* a renewal that nothing speaks against */
     unsigned conflicts; /* how often another write came first */
     irx_result result;
@@ -124,14 +140,22 @@ typedef struct irx__etcd_lease {
 
 enum { IRX__ETCD_MARKERS = 8 }; /* one for each length of lease that is in use */
 
+enum {
+    IRX__ETCD_STOPWATCH_S =
+        3600, /* readers rely on this TTL, so it is a part of the stored format */
+    /* The least that a second of an etcd lease lasts, since etcd's clock may be faster than ours. */
+    IRX__ETCD_LEASE_SECOND_NS = 990000000
+};
+
 typedef struct irx__etcd_marker {
-    irx_id id;
+    irx_id id;    /* none: its lease has no key */
     irx_id epoch; /* in which it was made */
     int64_t lease;
     int64_t ttl_s;
-    bool is_asking;   /* a request about it is unanswered */
-    int64_t asked_ns; /* when its grant or its last refresh was sent */
-    int64_t until_ns; /* etcd keeps its key at least until then; 0: it may have none */
+    int64_t granted_s; /* etcd lengthens a lease that would not outlast one of its elections */
+    bool is_asking;    /* a request about it is unanswered */
+    int64_t asked_ns;  /* when its grant or its last refresh was sent */
+    int64_t until_ns;  /* etcd keeps its key at least until then; 0: it may have none */
 } irx__etcd_marker;
 
 /* All processes that are present in a namespace. */
@@ -180,6 +204,9 @@ struct irx_medium {
     irx_id process; /* what our presence is called; none: there is none */
     irx__etcd_lease lease;
     irx__etcd_marker markers[IRX__ETCD_MARKERS];
+    irx__etcd_marker beacon;
+    irx__etcd_marker stopwatch;
+    bool is_timing;   /* a question about the stopwatch of another process is unanswered */
     unsigned watches; /* that etcd has confirmed on the news lane */
     ev_timer watch;
     bool is_looking;
@@ -340,12 +367,44 @@ char *irx__etcd_lease_body(const char *name, int64_t value, size_t *length);
 
 /* ---- markers.c ------------------------------------------------------------------------------- */
 
+/* Whether etcd surely keeps it until after this time. */
+bool irx__etcd_outlasts(const irx_medium *medium, const irx__etcd_marker *marker, int64_t at_ns);
+/* False while a request about it is unanswered or recent. */
+bool irx__etcd_marker_is_due(const irx_medium *medium, const irx__etcd_marker *marker,
+                             int64_t now_ns);
+/* Extends it, or replaces it if it may have ended. */
+void irx__etcd_keep_marker(irx_medium *medium, irx__etcd_marker *marker, int64_t ttl_s,
+                           bool has_key);
 /* Creates or extends the marker for this operation's lease, if it needs one. */
 void irx__etcd_refresh_marker(irx_medium *medium, const irx_op *op);
 /* A marker that surely outlasts the lease which this operation asks for, or none. */
 irx_id irx__etcd_marker_for(const irx_medium *medium, const irx_op *op);
 /* The command lane has closed, so its requests get no answers. */
 void irx__etcd_markers_cut(irx_medium *medium);
+
+/* ---- beacon.c: renewals without a write ------------------------------------------------------ */
+
+/* Creates or extends the beacon and the stopwatch, if this operation could be a quiet renewal. */
+void irx__etcd_refresh_beacon(irx_medium *medium, const irx_seat *seat, const irx_op *op);
+/* What the record names after such a renewal; no beacon if the renewal has to be written. */
+irx__document_leases irx__etcd_beacon_for(const irx_medium *medium, const irx_seat *seat,
+                                          const irx_op *op);
+/* Makes the seat's first call conditional on the beacon that it renews by, unless that is *checked. */
+void irx__etcd_if_beacon(const irx_medium *medium, const irx__etcd_seat *mine, irx_id *checked,
+                         irx__etcd_txn *txn);
+/* If the seat's record may name the beacon, that is left to run out and all seats get another. */
+void irx__etcd_leave_beacon(irx_medium *medium, const irx__etcd_seat *mine);
+
+/* ---- sight.c: the quiet renewals of others --------------------------------------------------- */
+
+/* None if the record names none, or it is known to have ended. */
+irx_id irx__etcd_beacon_to_read(const irx__etcd_seat *mine);
+/* Takes the answer about `asked_beacon`, after the record of the same reading. */
+void irx__etcd_learn_beacon(irx__etcd_seat *mine, bool exists);
+/* What goes with the next result. */
+irx__quiet irx__etcd_take_sight(irx__etcd_seat *mine);
+/* Reads the holder's stopwatch once its beacon has ended, and hints the seats that gain by the answer. */
+void irx__etcd_time_if_due(irx_medium *medium, const irx__etcd_seat *mine);
 
 /* ---- sweep.c: abandoned locks ---------------------------------------------------------------- */
 

@@ -3,21 +3,22 @@
  * that they follow from is still as known. It must never take a guess for what is: only the
  * cluster's word settles it. */
 #include "base/error.h"
-#include "medium/document/document.h"
 #include "medium/etcd/internal.h"
 #include "medium/server/answer.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* The questions of irx__etcd_inquire, in their order. */
-enum { ASKS_RECORD, ASKS_TABLE, ASKS_VALUE, ASKS_SELF };
+/* The questions of irx__etcd_inquire, in their order. No reading has both of the last two. */
+enum { ASKS_RECORD, ASKS_TABLE, ASKS_VALUE, ASKS_SELF, ASKS_BEACON, QUESTIONS };
 
 void irx__etcd_forget(irx__etcd_seat *mine)
 {
     irx__kept_free(&mine->kept);
     mine->is_known = mine->is_guess = mine->is_routine = false;
     mine->record_revision = mine->value_revision = 0;
+    mine->sight.since_ns = 0; /* an outage lengthens every lease */
 }
 
 /* ---- what an operation is about -------------------------------------------------------------- */
@@ -81,26 +82,49 @@ bool irx__etcd_is_present(const irx__etcd_presences *present, irx_id process)
     return false;
 }
 
+static bool differs_only_in_beat(const irx_record *a, const irx_record *b)
+{
+    return irx_id_equal(a->process, b->process) && irx_id_equal(a->epoch, b->epoch) &&
+           a->hold_ns == b->hold_ns && strcmp(a->label, b->label) == 0;
+}
+
+static void name_leases(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                        const irx_record *before)
+{
+    const irx__document_leases leases = irx__etcd_beacon_for(medium, mine->seat, op);
+    if (irx_id_none(leases.beacon)) {
+        mine->leases = (irx__document_leases){.marker = irx__etcd_marker_for(medium, op)};
+        return;
+    }
+    mine->is_quiet = irx_id_equal(leases.beacon, mine->leases.beacon) &&
+                     leases.stopwatch == mine->leases.stopwatch &&
+                     differs_only_in_beat(before, &mine->kept.ledger.record);
+    mine->leases = leases;
+    mine->relies_on = leases.beacon;
+    mine->checks_self = false; /* a steady holder's presence is never recorded as seen */
+}
+
 void irx__etcd_operate(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
                        const irx__etcd_presences *present)
 {
-    const irx_record *record = &mine->kept.ledger.record;
+    const irx_record before = mine->kept.ledger.record;
     view seen = {present, mine->absent};
     const irx__kept_store store = {.epoch = medium->epoch,
                                    .max_members = medium->server.config.max_members,
                                    .is_present = is_present,
                                    .store = &seen};
-    const bool stays_seen = op->kind == IRX_OP_RENEW && record->presence_seen &&
-                            irx_id_equal(record->process, op->process);
+    const bool stays_seen = op->kind == IRX_OP_RENEW && before.presence_seen &&
+                            irx_id_equal(before.process, op->process);
+    mine->is_quiet = false;
     mine->checks_self = asks_self(op) && !stays_seen;
     /* etcd dates no renewal. The marker says only whether it is older than its hold. */
     const bool has_expired =
-        present && !irx_id_none(mine->marker) && !is_present(&seen, mine->marker);
+        present && !irx_id_none(mine->leases.marker) && !is_present(&seen, mine->leases.marker);
     mine->kept.ledger.renewed_ms = has_expired ? 0 : INT64_MAX;
     irx__kept_operate(&mine->kept, mine->seat, op, &store, &mine->result, &mine->effect,
                       &mine->why);
     if (mine->effect.record && op->kind != IRX_OP_PUBLISH) {
-        mine->marker = irx__etcd_marker_for(medium, op);
+        name_leases(medium, mine, op, &before);
     }
 }
 
@@ -151,8 +175,8 @@ static void write_changes(const irx_medium *medium, const irx_seat *seat, const 
         irx__etcd_delete_election(medium, seat->name, txn);
         return;
     }
-    if (effect->record) {
-        char *text = irx__document_print_record(&kept->ledger.record, mine->marker, &length);
+    if (effect->record && !mine->is_quiet) {
+        char *text = irx__document_print_record(&kept->ledger.record, mine->leases, &length);
         irx__etcd_key(medium, "record/", seat->name, key);
         put_text(txn, key, text, length);
     }
@@ -195,12 +219,13 @@ void irx__etcd_write_conditions(const irx_medium *medium, const irx__etcd_seat *
     }
 }
 
-/* The engine takes any result for the look that a hint asks for, so the table comes with it then. */
+/* The engine takes any result for the look that a hint asks for, so the table comes with it then.
+ * A quiet renewal always reads it, because a node checks conditions alone without asking the cluster. */
 void irx__etcd_write_guess(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
                            irx__etcd_txn *txn)
 {
     char key[IRX__ETCD_KEY_MAX];
-    if (is_about_record(op) && mine->is_hinted) {
+    if (is_about_record(op) && (mine->is_hinted || mine->is_quiet)) {
         irx__etcd_key(medium, "members/", mine->seat->name, key);
         irx__etcd_get(txn, key, mine->table->revision);
     }
@@ -232,8 +257,10 @@ void irx__etcd_take_back(irx__etcd_seat *mine, const irx_op *op)
 /* Makes the first seat ask for whatever any of those behind it lacks. */
 static void pool_questions(irx__etcd_seat *first)
 {
+    irx_id beacon = irx__etcd_beacon_to_read(first);
     for (const irx__etcd_seat *other = first->next; other; other = other->next) {
         first->asks_value = first->asks_value || other->asks_value;
+        beacon = irx_id_none(beacon) ? irx__etcd_beacon_to_read(other) : beacon;
         if (other->record_revision < first->record_revision) {
             first->record_revision = other->record_revision;
         }
@@ -243,6 +270,7 @@ static void pool_questions(irx__etcd_seat *first)
     }
     for (irx__etcd_seat *mine = first; mine; mine = mine->next) {
         mine->asks_value = first->asks_value;
+        mine->asked_beacon = beacon;
         mine->is_hinted = false;
     }
 }
@@ -263,6 +291,9 @@ void irx__etcd_inquire(const irx_medium *medium, irx__etcd_seat *mine, const irx
     if (asks_self(op)) {
         irx__etcd_process_key(medium, op->process, key);
         irx__etcd_get(txn, key, 0);
+    } else if (!irx_id_none(mine->asked_beacon)) {
+        irx__etcd_process_key(medium, mine->asked_beacon, key);
+        irx__etcd_get(txn, key, 0);
     }
 }
 
@@ -272,10 +303,11 @@ static int learn_record(irx__etcd_seat *mine, irx__etcd_found *found)
     if (found->count == 0) {
         ledger->has_record = false;
         mine->record_revision = 0;
+        mine->leases = (irx__document_leases){0};
     } else if (found->told) {
         int code = found->value
                        ? irx__document_read_record((irx__span){found->value, found->length},
-                                                   &ledger->record, &mine->marker)
+                                                   &ledger->record, &mine->leases)
                        : IRX_ENOMEM;
         ledger->has_record = true;
         mine->record_revision = found->revision;
@@ -310,6 +342,8 @@ static int learn_item(irx__etcd_seat *mine, const irx_op *op, size_t asked,
     int code = irx__etcd_find(answer, item, &found) ? 0 : IRX_EPROTOCOL;
     if (code == 0 && asked == ASKS_SELF) {
         mine->absent = found.count == 0 ? op->process : (irx_id){0, 0};
+    } else if (code == 0 && asked == ASKS_BEACON) {
+        irx__etcd_learn_beacon(mine, found.count > 0);
     } else if (code == 0) {
         code = asked == ASKS_RECORD ? learn_record(mine, &found) : learn_value(mine, &found);
     }
@@ -324,7 +358,8 @@ static int explain(const irx_medium *medium, const irx__etcd_seat *mine, size_t 
     static const char *const kinds[] = {[ASKS_RECORD] = "record",
                                         [ASKS_TABLE] = "members",
                                         [ASKS_VALUE] = "value",
-                                        [ASKS_SELF] = "news"};
+                                        [ASKS_SELF] = "news",
+                                        [ASKS_BEACON] = "news"};
     if (code == IRX_EPROTOCOL) {
         return irx__answer_senseless(error, "a transaction response is incomplete");
     }
@@ -339,16 +374,24 @@ static int explain(const irx_medium *medium, const irx__etcd_seat *mine, size_t 
 int irx__etcd_learn(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
                     const irx__etcd_answer *answer, irx_error *error)
 {
-    const size_t last = asks_self(op) ? ASKS_SELF : ASKS_VALUE;
+    const bool is_asked[QUESTIONS] = {[ASKS_RECORD] = true,
+                                      [ASKS_TABLE] = true,
+                                      [ASKS_VALUE] = mine->asks_value,
+                                      [ASKS_SELF] = asks_self(op),
+                                      [ASKS_BEACON] =
+                                          !asks_self(op) && !irx_id_none(mine->asked_beacon)};
     int code = 0;
-    for (size_t i = 0, item = 0; i <= last && code == 0; i++) {
-        if (i != ASKS_VALUE || mine->asks_value) {
+    for (size_t i = 0, item = 0; i < QUESTIONS && code == 0; i++) {
+        if (is_asked[i]) {
             code = explain(medium, mine, i, learn_item(mine, op, i, answer, item++), error);
         }
     }
     const irx__ledger *ledger = &mine->kept.ledger;
     const bool has_value = ledger->has_record && ledger->record.value.term > 0;
-    mine->is_known = code == 0 && (mine->asks_value || !has_value);
+    const irx_id beacon = irx__etcd_beacon_to_read(mine);
+    const bool lacks_beacon =
+        !asks_self(op) && !irx_id_none(beacon) && !irx_id_equal(beacon, mine->asked_beacon);
+    mine->is_known = code == 0 && (mine->asks_value || !has_value) && !lacks_beacon;
     mine->asks_value = mine->asks_value || has_value;
     return code;
 }
@@ -370,7 +413,13 @@ int irx__etcd_settle(const irx_medium *medium, irx__etcd_seat *mine, const irx_o
         code = irx__etcd_learn_table(table, answer, 0);
         code = code == IRX_EPROTOCOL ? 0 : code; /* it is asked for only after a hint */
     }
-    set_revisions(mine, op, answer->revision);
+    if (mine->effect.record && irx_id_none(mine->leases.beacon)) {
+        mine->relies_on = (irx_id){0};
+    }
+    if (op->kind == IRX_OP_RENEW || op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_CLAIM_IF_GONE) {
+        mine->renewed_ns = irx__clock_boot_ns();
+    }
+    set_revisions(mine, op, mine->is_quiet ? mine->record_revision : answer->revision);
     return explain(medium, mine, ASKS_TABLE, code, error);
 }
 

@@ -8,9 +8,6 @@
 
 #include <stdlib.h>
 
-/* The least that a second of an etcd lease lasts, since etcd's clock may be faster than ours. */
-static const int64_t LEASE_SECOND_NS = 990000000;
-
 typedef void marker_step(irx_medium *medium, irx__etcd_marker *marker, yyjson_val *answer);
 
 typedef struct marker_request {
@@ -54,7 +51,7 @@ static void confirmed(irx_medium *medium, irx__etcd_marker *marker, yyjson_val *
 {
     (void)medium;
     (void)answer;
-    marker->until_ns = marker->asked_ns + marker->ttl_s * LEASE_SECOND_NS;
+    marker->until_ns = marker->asked_ns + marker->granted_s * IRX__ETCD_LEASE_SECOND_NS;
 }
 
 static void refreshed(irx_medium *medium, irx__etcd_marker *marker, yyjson_val *answer)
@@ -72,8 +69,16 @@ static void granted(irx_medium *medium, irx__etcd_marker *marker, yyjson_val *an
     char key[IRX__ETCD_KEY_MAX];
     irx__etcd_txn txn;
     marker->lease = irx__etcd_number(answer, "ID");
-    if (marker->lease == 0 || irx__etcd_number(answer, "TTL") < marker->ttl_s ||
-        !irx__etcd_txn_begin(&txn)) {
+    marker->granted_s = irx__etcd_number(answer, "TTL");
+    if (marker->lease == 0 || marker->granted_s < marker->ttl_s ||
+        marker->granted_s > IRX__ETCD_STOPWATCH_S) {
+        return;
+    }
+    if (irx_id_none(marker->id)) {
+        confirmed(medium, marker, answer);
+        return;
+    }
+    if (!irx__etcd_txn_begin(&txn)) {
         return;
     }
     irx__etcd_process_key(medium, marker->id, key);
@@ -92,10 +97,10 @@ static bool needs_marker(const irx_op *op)
 /* No renewal waits for a refresh, so the one from the heartbeat before has to cover it. */
 static int64_t ttl_of(const irx_medium *medium, int64_t hold_ns)
 {
-    return (hold_ns + medium->server.config.heartbeat_ns * 3 / 2) / LEASE_SECOND_NS + 1;
+    return (hold_ns + medium->server.config.heartbeat_ns * 3 / 2) / IRX__ETCD_LEASE_SECOND_NS + 1;
 }
 
-static bool outlasts(const irx_medium *medium, const irx__etcd_marker *marker, int64_t at_ns)
+bool irx__etcd_outlasts(const irx_medium *medium, const irx__etcd_marker *marker, int64_t at_ns)
 {
     return irx_id_equal(marker->epoch, medium->epoch) && marker->until_ns > at_ns;
 }
@@ -109,11 +114,37 @@ static irx__etcd_marker *find_slot(irx_medium *medium, int64_t ttl_s, int64_t no
         if (marker->ttl_s == ttl_s) {
             return marker;
         }
-        if (!marker->is_asking && !outlasts(medium, marker, now_ns)) {
+        if (!marker->is_asking && !irx__etcd_outlasts(medium, marker, now_ns)) {
             unused = marker;
         }
     }
     return unused;
+}
+
+bool irx__etcd_marker_is_due(const irx_medium *medium, const irx__etcd_marker *marker,
+                             int64_t now_ns)
+{
+    return !marker->is_asking &&
+           now_ns - marker->asked_ns >= medium->server.config.heartbeat_ns / 4;
+}
+
+void irx__etcd_keep_marker(irx_medium *medium, irx__etcd_marker *marker, int64_t ttl_s,
+                           bool has_key)
+{
+    const int64_t now_ns = irx__clock_boot_ns();
+    size_t length = 0;
+    if (irx__etcd_outlasts(medium, marker, now_ns)) {
+        marker->asked_ns = now_ns;
+        char *body = irx__etcd_lease_body("ID", marker->lease, &length);
+        ask(medium, marker, "/v3/lease/keepalive", body, length, refreshed);
+    } else {
+        *marker = (irx__etcd_marker){.id = has_key ? irx__random_id() : (irx_id){0},
+                                     .epoch = medium->epoch,
+                                     .ttl_s = ttl_s,
+                                     .asked_ns = now_ns};
+        char *body = irx__etcd_lease_body("TTL", ttl_s, &length);
+        ask(medium, marker, "/v3/lease/grant", body, length, granted);
+    }
 }
 
 void irx__etcd_refresh_marker(irx_medium *medium, const irx_op *op)
@@ -123,20 +154,8 @@ void irx__etcd_refresh_marker(irx_medium *medium, const irx_op *op)
     }
     const int64_t now_ns = irx__clock_boot_ns(), ttl_s = ttl_of(medium, op->hold_ns);
     irx__etcd_marker *marker = find_slot(medium, ttl_s, now_ns);
-    if (!marker || marker->is_asking ||
-        now_ns - marker->asked_ns < medium->server.config.heartbeat_ns / 4) {
-        return;
-    }
-    size_t length = 0;
-    if (outlasts(medium, marker, now_ns)) {
-        marker->asked_ns = now_ns;
-        char *body = irx__etcd_lease_body("ID", marker->lease, &length);
-        ask(medium, marker, "/v3/lease/keepalive", body, length, refreshed);
-    } else {
-        *marker = (irx__etcd_marker){
-            .id = irx__random_id(), .epoch = medium->epoch, .ttl_s = ttl_s, .asked_ns = now_ns};
-        char *body = irx__etcd_lease_body("TTL", ttl_s, &length);
-        ask(medium, marker, "/v3/lease/grant", body, length, granted);
+    if (marker && irx__etcd_marker_is_due(medium, marker, now_ns)) {
+        irx__etcd_keep_marker(medium, marker, ttl_s, true);
     }
 }
 
@@ -145,7 +164,7 @@ irx_id irx__etcd_marker_for(const irx_medium *medium, const irx_op *op)
     for (size_t i = 0; i < IRX__ETCD_MARKERS && needs_marker(op); i++) {
         const irx__etcd_marker *marker = &medium->markers[i];
         if (marker->ttl_s == ttl_of(medium, op->hold_ns) &&
-            outlasts(medium, marker, irx__clock_boot_ns() + op->hold_ns)) {
+            irx__etcd_outlasts(medium, marker, irx__clock_boot_ns() + op->hold_ns)) {
             return marker->id;
         }
     }
@@ -157,4 +176,5 @@ void irx__etcd_markers_cut(irx_medium *medium)
     for (size_t i = 0; i < IRX__ETCD_MARKERS; i++) {
         medium->markers[i].is_asking = false;
     }
+    medium->beacon.is_asking = medium->stopwatch.is_asking = false;
 }

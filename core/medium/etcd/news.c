@@ -80,6 +80,16 @@ static void take_note(irx_medium *medium, const char *name, const char *bytes, s
     }
 }
 
+/* A beacon's key lies among the presences. The wait for its holder's lease begins with a reading. */
+static void take_beacons_end(irx_medium *medium, irx_id beacon)
+{
+    for (irx_seat *seat = irx__server_first(medium); seat; seat = irx__server_next(medium)) {
+        if (irx_id_equal(irx__etcd_beacon_to_read(seat->data), beacon) && medium->is_up) {
+            irx__server_hear(medium, seat, NULL, 0);
+        }
+    }
+}
+
 static void take_end(irx_medium *medium, irx_id process)
 {
     if (irx_id_equal(process, medium->process)) {
@@ -87,6 +97,7 @@ static void take_end(irx_medium *medium, irx_id process)
                        "this process's presence key was deleted; reconnecting");
     } else {
         irx__server_gone(medium, process);
+        take_beacons_end(medium, process);
     }
 }
 

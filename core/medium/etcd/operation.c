@@ -71,6 +71,7 @@ static void tell_result(irx_medium *medium, irx__etcd_seat *mine)
     irx_result result = mine->result;
     irx_error why = mine->why;
     irx__etcd_hand(mine, &result, &why);
+    mine->seat->quiet = irx__etcd_take_sight(mine);
     tell(medium, mine, &result, 0, result.error_code ? &why : NULL);
 }
 
@@ -131,6 +132,7 @@ void irx__etcd_write_call(const irx_medium *medium, irx__etcd_seat *mine, irx__e
         irx__etcd_write_edits(medium, mine, &inner);
     } else {
         irx__etcd_write_conditions(medium, mine, &call->op, &inner);
+        irx__etcd_if_beacon(medium, mine, &(irx_id){0}, &inner);
         irx__etcd_write_guess(medium, mine, &call->op, &inner);
     }
     irx__etcd_unnest(txn, &inner);
@@ -154,6 +156,7 @@ static void take_reading(irx_medium *medium, irx__etcd_seat *mine, const irx__et
         return;
     }
     mine->is_fresh = true;
+    irx__etcd_time_if_due(medium, mine);
     if (mine->is_known) {
         irx__etcd_guess(medium, mine, op, irx__etcd_asks_others(op) ? present : NULL);
     }
@@ -181,6 +184,10 @@ static void take_conflict(irx_medium *medium, irx__etcd_seat *mine)
 {
     const irx_op *op = &mine->calls.first->op;
     irx__etcd_take_back(mine, op);
+    if (op->kind ==
+        IRX_OP_RENEW) { /* the beacon may have ended, and the next attempt must not fail too */
+        irx__etcd_leave_beacon(medium, mine);
+    }
     mine->conflicts++;
     if (!gives_way(mine, op)) {
         irx__etcd_enqueue(medium, mine, true);
@@ -246,7 +253,10 @@ void irx__etcd_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     if (!medium->is_up) {
         return; /* its end is told, or about to be */
     }
-    irx__etcd_refresh_marker(medium, op);
+    irx__etcd_refresh_beacon(medium, seat, op);
+    if (irx_id_none(irx__etcd_beacon_for(medium, seat, op).beacon)) {
+        irx__etcd_refresh_marker(medium, op);
+    }
     irx__etcd_sweep_if_due(medium, mine);
     if (irx__calls_append(&mine->calls, seat, op) != 0) {
         irx__etcd_fail(&medium->lanes[IRX_ETCD_COMMAND], IRX_ENOMEM,

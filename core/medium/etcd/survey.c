@@ -1,4 +1,4 @@
-/* Warns, long before the quota is exhausted, of an etcd that keeps every renewal. Decides how often a
+/* Warns, long before the quota is exhausted, of an etcd that keeps every write. Decides how often a
  * process that renews a leadership reads the metrics, and how often it repeats the warning. Whatever
  * becomes of that reading must never affect an election. */
 #include "base/error.h"
@@ -84,10 +84,10 @@ static void warn(void *owner, const irx__etcd_history *history)
                history->used_bytes - survey->warned_bytes >= history->quota_bytes / WARNINGS) {
         survey->warned_bytes = history->used_bytes;
         const char *advice = irx__etcd_history_tell(history, story);
-        irx__error_set(
-            &what, IRX_EFULL,
-            "%.120s: %s; every renewal adds to that, and no member can lead once it is full: %s",
-            config->url->shown, story, advice);
+        irx__error_set(&what, IRX_EFULL,
+                       "%.120s: %s; every write adds to that, and no member can be elected once it "
+                       "is full: %s",
+                       config->url->shown, story, advice);
         config->sink.warning(config->sink.owner, &what);
     }
 }

@@ -164,7 +164,7 @@ static void put_record(irx__kube_draft *draft, const irx__kube_lease *lease, irx
     if (irx_id_equal(record.epoch, IRX__KUBE_EPOCH)) {
         record.epoch = digest(irx__kube_text(lease->object, IRX__KUBE_UID));
     }
-    char *text = irx__document_print_record(&record, (irx_id){0}, &length);
+    char *text = irx__document_print_record(&record, (irx__document_leases){0}, &length);
     irx__kube_put_text(draft, RECORD, text);
     free(text);
 }

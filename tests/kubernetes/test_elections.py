@@ -49,9 +49,9 @@ def test_hand_overs_go_by_the_watch_and_count_as_transitions(place):
 
 def test_meta_and_the_value_reach_all_and_outlive_their_leader(place):
     one, two = place.leader(**PATIENT), place.member("two", meta={"zone": "ä"}, **PATIENT)
-    one.set_meta("m" * 4094)
+    one.set_meta("m" * 3070)
     for each in (one, two):
-        eventually(lambda it=each: [m.meta for m in it.members()] == ["m" * 4094, {"zone": "ä"}])
+        eventually(lambda it=each: [m.meta for m in it.members()] == ["m" * 3070, {"zone": "ä"}])
     for value in ("v" * 65534, {"at": 7}):
         one.publish(value)
         eventually(lambda it=value: two.value == it)

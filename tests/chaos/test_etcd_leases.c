@@ -77,6 +77,43 @@ static void a_killed_leader_is_followed_when_its_lease_ends(void **state)
     troop_assert_no_overlap(members);
 }
 
+/* Waits until the presence of the only process hangs on a lease with this TTL. */
+static void await_presence_ttl(int seconds)
+{
+    static const char field[] = "\"Lease\" : ";
+    char wanted[32];
+    snprintf(wanted, sizeof wanted, "with TTL(%ds)", seconds);
+    for (int waited = 0;; waited += 50) {
+        const char *said =
+            strstr(etcd_server_say(server, "get -w fields --prefix interrex/news/process/"), field);
+        assert_non_null(said);
+        const unsigned long long lease = strtoull(said + strlen(field), NULL, 10);
+        if (strstr(etcd_server_say(server, "lease timetolive %llx", lease), wanted)) {
+            return;
+        }
+        assert_true(waited < TROOP_WAIT_MS);
+        troop_pause_ms(50);
+    }
+}
+
+static void only_a_holder_has_the_short_presence(void **state)
+{
+    (void)state;
+    irx_election *observer = open_election(url, "chaos", "profile", "fast", "timeout_ms", "1500",
+                                           "candidate", "false", NULL);
+    assert_int_equal(irx_election_start(observer), 0);
+    await_members(observer, 1);
+    await_presence_ttl(4);
+    irx_election *holder =
+        open_election(url, "chaos", "profile", "fast", "timeout_ms", "1500", NULL);
+    assert_int_equal(irx_election_start(holder), 0);
+    await_leading(holder);
+    await_presence_ttl(2);
+    assert_true(irx_election_is_leader(holder));
+    irx_election_close(holder);
+    irx_election_close(observer);
+}
+
 /* A large database stands still for so long while it is defragmented. */
 static void a_pause_within_the_timeout_and_maintenance_depose_nobody(void **state)
 {
@@ -205,6 +242,7 @@ int main(int argc, char **argv)
     troop_main(argc, argv);
     const struct CMUnitTest tests[] = {
         TEST(a_killed_leader_is_followed_when_its_lease_ends),
+        TEST(only_a_holder_has_the_short_presence),
         TEST(a_pause_within_the_timeout_and_maintenance_depose_nobody),
         TEST(a_leader_that_is_cut_off_ends_before_its_lease_does),
         TEST(candidates_that_outlive_their_leases_elect_one),

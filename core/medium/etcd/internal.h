@@ -131,8 +131,12 @@ typedef struct irx__etcd_batch {
 } irx__etcd_batch;
 
 typedef struct irx__etcd_lease {
-    int64_t id;        /* 0: none */
-    bool is_up;        /* the key of our presence hangs on it */
+    int64_t id; /* 0: none */
+    bool is_up; /* the key of our presence hangs on it */
+    int64_t ttl_s;
+    int64_t next_id;   /* of the lease to which the key is moving; 0: none */
+    int64_t asked_s;   /* the TTL of the last grant that was sent */
+    int64_t held_ns;   /* when etcd last confirmed a claim or a renewal of this process; 0: never */
     int64_t asked_ns;  /* when its grant or its last renewal was sent */
     int64_t until_ns;  /* etcd does not let it run out before */
     ev_timer deadline; /* by which it is renewed */
@@ -359,6 +363,8 @@ void irx__etcd_write_edits(const irx_medium *medium, irx__etcd_seat *first, irx_
 
 /* Goes on with what a presence needs, now that one of its lanes is ready. */
 void irx__etcd_appear(irx_medium *medium);
+/* etcd has confirmed a claim or a renewal, so the presence needs its short lease. */
+void irx__etcd_note_holding(irx_medium *medium);
 /* Ends the presence, where there is one. */
 void irx__etcd_vanish(irx_medium *medium);
 void irx__etcd_presence_init(irx_medium *medium);

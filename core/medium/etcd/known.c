@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "medium/etcd/internal.h"
 #include "medium/server/answer.h"
-#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -415,9 +414,6 @@ int irx__etcd_settle(const irx_medium *medium, irx__etcd_seat *mine, const irx_o
     }
     if (mine->effect.record && irx_id_none(mine->leases.beacon)) {
         mine->relies_on = (irx_id){0};
-    }
-    if (op->kind == IRX_OP_RENEW || op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_CLAIM_IF_GONE) {
-        mine->renewed_ns = irx__clock_boot_ns();
     }
     set_revisions(mine, op, mine->is_quiet ? mine->record_revision : answer->revision);
     return explain(medium, mine, ASKS_TABLE, code, error);

@@ -201,6 +201,14 @@ static void take_conflict(irx_medium *medium, irx__etcd_seat *mine)
     tell(medium, mine, &result, why.code, &why);
 }
 
+static void note_lease(irx_medium *medium, irx__etcd_seat *mine, const irx_op *op)
+{
+    if (op->kind == IRX_OP_RENEW || op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_CLAIM_IF_GONE) {
+        mine->renewed_ns = irx__clock_boot_ns();
+        irx__etcd_note_holding(medium);
+    }
+}
+
 void irx__etcd_call_answered(irx_medium *medium, irx__etcd_seat *mine,
                              const irx__etcd_answer *answer, const irx__etcd_presences *present)
 {
@@ -219,6 +227,7 @@ void irx__etcd_call_answered(irx_medium *medium, irx__etcd_seat *mine,
     } else if (irx__etcd_settle(medium, mine, &call->op, &inner, &why) != 0) {
         tell_failure(medium, mine, IRX_RESULT_UNKNOWN, &why);
     } else {
+        note_lease(medium, mine, &call->op);
         tell_result(medium, mine);
     }
 }

@@ -36,8 +36,13 @@ def uids(place):
     return {row["metadata"]["name"]: row["metadata"]["uid"] for row in leases(place)}
 
 
-def test_a_large_election_broadcasts_only_the_leaders_renewals(place, gateway):
+def skips_renewals(gateway):
+    return "%21interrex/renewal" in [path for _, path in gateway.requests if "watch=" in path][-1]
+
+
+def test_a_large_election_sends_its_last_member_no_events(place, gateway):
     members = crowd(place, 12)
+    eventually(lambda: skips_renewals(gateway))
     eventually(lambda: len(leases(place, "alive")) == len(members))
     rows = uids(place)
     gateway.events.clear()
@@ -52,9 +57,8 @@ def test_a_large_election_broadcasts_only_the_leaders_renewals(place, gateway):
     # A Lease is checked when it would expire, which is at least three timeouts after the last time.
     assert len(checks()) <= 1 + (time.monotonic() - begun) / (3 * TIMEOUT)
     assert len(set(checks())) == 1
-    changed = [event["object"] for event in gateway.events if event["type"] != "BOOKMARK"]
-    assert {lease["metadata"]["name"] for lease in changed} == {"billing"}
-    assert len(json.dumps(changed[-1], separators=",:")) < 1000
+    assert {event["type"] for event in gateway.events} <= {"BOOKMARK"}
+    assert len(json.dumps(place.read(), separators=",:")) < 1000
     assert uids(place) == rows
     owners = [lease["metadata"]["ownerReferences"][0] for lease in leases(place, "alive")]
     assert {owner["name"]: owner["uid"] for owner in owners} == rows
@@ -67,6 +71,52 @@ def test_joins_changes_and_departures_reach_a_large_election_by_the_watch(place)
     metas = ["new"] + [None] * (LARGE - 1)
     for member in members:
         eventually(lambda it=member: [each.meta for each in it.members()] == metas)
+
+
+def patient_crowd(place, gateway):
+    """The first leads. The last uses the gateway, and its watch leaves out renewals."""
+    members = [place.leader("m0", url=direct(place), **PATIENT)]
+    members += [place.member(f"m{n}", url=direct(place), **PATIENT) for n in range(1, LARGE)]
+    members.append(place.member("last", **PATIENT))
+    eventually(lambda: gateway.watches and skips_renewals(gateway))
+    return members
+
+
+def test_values_and_handovers_reach_a_member_that_hears_no_renewals(place, gateway):
+    leader, successor, *_, last = patient_crowd(place, gateway)
+    for value in ("first", "second"):
+        leader.publish(value)
+        eventually(lambda it=value: last.value == it)
+        eventually(lambda: "interrex/renewal" in place.read()["metadata"]["labels"])
+    leader.stop()
+    eventually(lambda: last.leader and last.leader.id == successor.id)
+    assert skips_renewals(gateway)
+
+
+def test_a_member_that_moves_up_hears_renewals_again(place, gateway):
+    _, *between, _, _ = patient_crowd(place, gateway)
+    for member in between:
+        assert skips_renewals(gateway)
+        member.stop()
+    eventually(lambda: not skips_renewals(gateway))
+
+
+def test_so_does_one_that_reads_of_a_holder_who_has_kept_the_label(place, gateway):
+    leader, *_ = patient_crowd(place, gateway)
+    place.edit(spec={"holderIdentity": "go", "leaseTransitions": 9})
+    eventually(lambda: not leader.is_leader())
+    leader.set_meta("a reason to read")
+    eventually(lambda: not skips_renewals(gateway))
+
+
+def test_a_large_election_replaces_a_frozen_leader_as_soon_as_a_small_one(place):
+    frozen = other_process(place, "frozen", f"{TIMEOUT}s")
+    eventually(lambda: "interrex/renewal" in json.dumps(place.server.do("GET", place.leases)))
+    members = crowd(place)
+    frozen.send_signal(signal.SIGSTOP)
+    begun = time.monotonic()
+    eventually(lambda: any(member.is_leader() for member in members))
+    assert time.monotonic() - begun < 1.5 * TIMEOUT
 
 
 def test_one_survivor_removes_all_the_dead(place):

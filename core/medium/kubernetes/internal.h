@@ -145,12 +145,14 @@ struct irx_medium {
     irx__kube_pause pauses[IRX_KUBE_URGENT + 1];
     ev_timer deadline; /* of the requests that wait for a pause or for the plugin */
 
-    irx__kube_lane news; /* has the watch */
-    int64_t opened_ns;   /* when that was opened last */
-    int64_t heard_ns;    /* when it told something last */
-    uint64_t version;    /* up to which it has told everything; 0: unknown */
-    bool watches_all;    /* of the namespace's elections */
-    bool has_warned;     /* that the watch is refused */
+    irx__kube_lane news;             /* has the watch */
+    int64_t opened_ns;               /* when that was opened last */
+    int64_t heard_ns;                /* when it told something last */
+    uint64_t version;                /* up to which it has told everything; 0: unknown */
+    bool watches_all;                /* of the namespace's elections */
+    bool skips_renewals;             /* it selects no Lease with the label IRX__KUBE_RENEWAL */
+    int64_t hears_renewals_until_ns; /* at least, because a seat has needed them */
+    bool has_warned;                 /* that the watch is refused */
     char selector[IRX__KUBE_SELECTOR_MAX];
 };
 
@@ -235,6 +237,12 @@ void irx__kube_tend(irx_seat *seat);
 void irx__kube_sweep_if_due(irx_seat *seat);
 /* The seat is detached, or the channel has ended. */
 void irx__kube_sweep_drop(irx__kube_seat *mine);
+
+/* ---- renewals.c: who watches them ------------------------------------------------------------ */
+
+bool irx__kube_needs_renewals(const irx__kube_seat *mine);
+/* True if no seat has needed them lately, and one is in a large election. */
+bool irx__kube_may_skip_renewals(irx_medium *medium);
 
 /* ---- watch.c: reasons to look ---------------------------------------------------------------- */
 

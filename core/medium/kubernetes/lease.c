@@ -42,6 +42,12 @@ static const char *identity(const irx_record *record, char text[IDENTITY_MAX])
     return irx_id_none(record->session) ? "" : text;
 }
 
+static const char *short_id(const irx_record *record, char text[IDENTITY_MAX])
+{
+    snprintf(text, IDENTITY_MAX, "%08" PRIx64, record->session.hi >> 32);
+    return text;
+}
+
 /* ---- reading --------------------------------------------------------------------------------- */
 
 static void name_holder(irx__span holder, irx_record *record)
@@ -118,6 +124,13 @@ const char *irx__kube_lease_read(yyjson_val *object, uint64_t highest_term, irx_
     }
     lease->ledger = (irx__ledger){.has_record = true, .record = record};
     return NULL;
+}
+
+bool irx__kube_lease_is_mislabelled(const irx__kube_lease *lease)
+{
+    char holder[IDENTITY_MAX];
+    const irx__span label = irx__kube_text(lease->object, IRX__KUBE_RENEWAL_LABEL);
+    return label.length > 0 && !irx__span_is(label, short_id(&lease->ledger.record, holder));
 }
 
 void *irx__kube_lease_value(const irx__kube_lease *lease, size_t *length)
@@ -207,7 +220,12 @@ char *irx__kube_lease_print(const irx__kube_lease *lease, const irx__kube_names 
     if (names->lock_of[0] != '\0') {
         irx__kube_put_text(&draft, IRX__KUBE_LOCK_LABEL, names->lock_of);
     }
-    irx__kube_put_untracked(&draft, lease->object); /* every member receives every renewal */
+    if (op->kind == IRX_OP_RENEW) {
+        irx__kube_put_text(&draft, IRX__KUBE_RENEWAL_LABEL, short_id(record, holder));
+    } else {
+        irx__kube_remove_label(&draft, IRX__KUBE_RENEWAL);
+    }
+    irx__kube_put_untracked(&draft, lease->object); /* every poll receives the whole Lease */
     put_record(&draft, lease, *record);
     irx__kube_put_text(&draft, OUR_TRANSITIONS, digits);
     irx__kube_put_number(&draft, TRANSITIONS, transitions);

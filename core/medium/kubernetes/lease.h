@@ -36,4 +36,7 @@ void *irx__kube_lease_value(const irx__kube_lease *lease, size_t *length);
 /* The last holder that a member released or replaced, as irx_seat.former has it; all zero: none. */
 irx_leader irx__kube_lease_former(const irx__kube_lease *lease);
 
+/* True if another elector has taken or released the Lease, and has kept the label of our last renewal. */
+bool irx__kube_lease_is_mislabelled(const irx__kube_lease *lease);
+
 #endif

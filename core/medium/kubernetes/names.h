@@ -11,6 +11,8 @@ enum {
 
 /* Every Lease of an election has this label. */
 #define IRX__KUBE_ELECTION "interrex/election"
+/* The label of a Lease whose last write was a mere renewal. Its value names the holder. */
+#define IRX__KUBE_RENEWAL "interrex/renewal"
 /* The record of a lock also has this one, because a simplified name does not show whose lock it is. */
 #define IRX__KUBE_LOCK_OF "interrex/lock-of"
 

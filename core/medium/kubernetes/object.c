@@ -90,6 +90,13 @@ void irx__kube_put_time(irx__kube_draft *draft, const char *path, int64_t unix_n
     irx__kube_put_text(draft, path, text);
 }
 
+void irx__kube_remove_label(irx__kube_draft *draft, const char *name)
+{
+    yyjson_mut_val *metadata =
+        yyjson_mut_obj_get(yyjson_mut_doc_get_root(draft->document), "metadata");
+    yyjson_mut_obj_remove_key(yyjson_mut_obj_get(metadata, "labels"), name);
+}
+
 void irx__kube_put_lease(irx__kube_draft *draft, const char *name, const irx__kube_names *names)
 {
     irx__kube_put_text(draft, "apiVersion", IRX__KUBE_API);

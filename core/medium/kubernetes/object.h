@@ -12,6 +12,7 @@
 #define IRX__KUBE_VERSION "metadata resourceVersion"
 #define IRX__KUBE_LABEL "metadata labels " IRX__KUBE_ELECTION
 #define IRX__KUBE_LOCK_LABEL "metadata labels " IRX__KUBE_LOCK_OF
+#define IRX__KUBE_RENEWAL_LABEL "metadata labels " IRX__KUBE_RENEWAL
 #define IRX__KUBE_NOTE(name) "metadata annotations interrex/" name
 #define IRX__KUBE_HOLDER "spec holderIdentity"
 #define IRX__KUBE_DURATION "spec leaseDurationSeconds"
@@ -39,6 +40,7 @@ void irx__kube_put_number(irx__kube_draft *draft, const char *path, int64_t numb
 void irx__kube_put_time(irx__kube_draft *draft, const char *path, int64_t unix_ns);
 /* A null value is left out. */
 void irx__kube_put_copy(irx__kube_draft *draft, const char *path, yyjson_mut_val *value);
+void irx__kube_remove_label(irx__kube_draft *draft, const char *name);
 /* Makes it a Lease of that name and election. */
 void irx__kube_put_lease(irx__kube_draft *draft, const char *name, const irx__kube_names *names);
 /* Leaves it without an owner if the name or the uid is empty. */

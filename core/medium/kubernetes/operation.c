@@ -29,6 +29,9 @@ static void tell(irx_seat *seat, irx_result *result, const irx_error *why)
     if (mine->calls.first) {
         begin(seat, mine->calls.first->give_up_ns < irx__clock_boot_ns());
     }
+    if (mine->medium->skips_renewals) { /* the answer may show that this seat needs them */
+        irx__kube_watch_keep(seat);
+    }
     irx__kube_tend(seat);
     irx__kube_sweep_if_due(seat);
     irx__tell_result(mine->medium, seat, &call->op, result, why);

@@ -39,7 +39,9 @@ static void lease_heard(irx_seat *seat, yyjson_val *object, bool is_deleted)
 {
     irx__kube_seat *mine = seat->data;
     irx__kube_lease heard;
-    if (is_deleted || irx__kube_lease_read(object, 0, &heard)) {
+    const bool skips_renewals = mine->medium->skips_renewals;
+    /* A Lease leaves such a watch with its first renewal, which is told as a deletion. */
+    if ((is_deleted && !skips_renewals) || irx__kube_lease_read(object, 0, &heard)) {
         irx__server_hear(mine->medium, seat, NULL, 0);
         return;
     }
@@ -47,7 +49,9 @@ static void lease_heard(irx_seat *seat, yyjson_val *object, bool is_deleted)
     if (!irx_id_none(record->session) && irx_id_equal(record->session, mine->session)) {
         return; /* our own write */
     }
-    ev_timer_again(mine->medium->server.config.loop, &mine->watch);
+    if (!skips_renewals) {
+        ev_timer_again(mine->medium->server.config.loop, &mine->watch);
+    }
     if (!is_renewal(&mine->lease.ledger, record)) {
         irx__server_hear(mine->medium, seat, NULL, 0);
     }
@@ -78,6 +82,7 @@ static void follow(irx_medium *medium);
 static void begin(irx_medium *medium)
 {
     medium->version = 0;
+    medium->skips_renewals = false;
     medium->opened_ns = medium->heard_ns = irx__clock_boot_ns();
     irx__kube_lane_close(&medium->news);
     irx__kube_lane_open(&medium->news);
@@ -149,6 +154,18 @@ static bool note_version(irx_medium *medium, yyjson_val *object)
     return has_one;
 }
 
+/* Another selector takes another connection, on which the watch continues without a list. */
+static void skip_renewals_if_unneeded(irx_medium *medium)
+{
+    if (!medium->skips_renewals && medium->version > 0 && irx__http_is_open(medium->news.http) &&
+        has_rested(medium) && irx__kube_may_skip_renewals(medium)) {
+        medium->skips_renewals = true;
+        medium->opened_ns = irx__clock_boot_ns();
+        irx__kube_lane_close(&medium->news);
+        irx__kube_lane_open(&medium->news);
+    }
+}
+
 /* Bookmarks have no label. An error (410 Gone) has no version either, and the watch ends after it. */
 static void heard(void *owner, irx__http_request *sent, const char *line, size_t length)
 {
@@ -161,6 +178,9 @@ static void heard(void *owner, irx__http_request *sent, const char *line, size_t
     note_version(medium, yyjson_obj_get(event, "object"));
     tell_seats(medium, yyjson_obj_get(event, "object"),
                irx__span_is(irx__kube_text(event, "type"), "DELETED"));
+    if (irx__kube_text(yyjson_obj_get(event, "object"), IRX__KUBE_RENEWAL_LABEL).length > 0) {
+        skip_renewals_if_unneeded(medium);
+    }
     yyjson_doc_free(document);
 }
 
@@ -198,8 +218,9 @@ static void follow(irx_medium *medium)
 {
     static const irx__http_request how = {.answer = ran_out, .line = heard};
     char path[IRX__KUBE_WATCH_PATH_MAX];
-    snprintf(path, sizeof path, "%s?%s&watch=1&allowWatchBookmarks=true&resourceVersion=%" PRIu64,
-             medium->leases, medium->selector, medium->version);
+    snprintf(path, sizeof path, "%s?%s%s&watch=1&allowWatchBookmarks=true&resourceVersion=%" PRIu64,
+             medium->leases, medium->selector,
+             medium->skips_renewals ? ",%21" IRX__KUBE_RENEWAL : "", medium->version);
     irx__kube_lane_send(&medium->news, &how, IRX_KUBE_GET, path, NULL);
 }
 
@@ -251,6 +272,11 @@ static void opened(void *owner, irx__http *http)
     irx_medium *medium = owner;
     char path[IRX__KUBE_WATCH_PATH_MAX];
     (void)http;
+    medium->skips_renewals = medium->skips_renewals && irx__kube_may_skip_renewals(medium);
+    if (medium->skips_renewals) {
+        follow(medium);
+        return;
+    }
     select_seats(medium);
     snprintf(path, sizeof path, "%s?%s&resourceVersion=0", medium->leases, medium->selector);
     irx__kube_lane_send(&medium->news, &how, IRX_KUBE_GET, path, NULL);
@@ -264,6 +290,7 @@ void irx__kube_watch_keep(irx_seat *seat)
     const irx__kube_seat *mine = seat->data;
     irx_medium *medium = mine->medium;
     const bool will_do = (mine->is_watched || medium->watches_all) &&
+                         !(medium->skips_renewals && irx__kube_needs_renewals(mine)) &&
                          irx__clock_boot_ns() - medium->heard_ns < DEAF_NS;
     if (irx__http_is_open(medium->news.http) ? !will_do && may_ask(medium)
                                              : !medium->news.is_busy && has_rested(medium)) {

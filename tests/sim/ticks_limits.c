@@ -194,6 +194,34 @@ static void a_tick_that_is_asked_for_twice_counts_once_toward_the_backlog(void *
     assert_true(is_declined(oldest) && page_has("'skipped':1,'skips':1"));
 }
 
+static void a_full_backlog_still_runs_if_a_write_outlasts_the_period(void **state)
+{
+    (void)state;
+    const request *running = ASK_AS(WAIT, .tick = 0);
+    uint64_t last_started = running->ticket;
+    int tick = 0, starts = 0;
+    while (tick < IRX_BACKLOG_MAX) {
+        ASK_AS(WAIT, .tick = ++tick);
+    }
+    f.delays_writes = true;
+    for (int writes = 0; writes < 40; writes++) {
+        for (int i = 0; i < 3; i++) {
+            ASK_AS(WAIT, .tick = ++tick);
+        }
+        if (running) {
+            end_request(running, IRX_JOB_DONE);
+        }
+        answer_write(IRX__WRITE_CONFIRMED);
+        running = nullptr;
+        for (const request *r = f.requests; r < f.requests + f.request_count; r++) {
+            running = r->ticket > last_started && has_started(r, 1) ? r : running;
+        }
+        starts += running != nullptr;
+        last_started = running ? running->ticket : last_started;
+    }
+    assert_in_range(starts, 10, 40);
+}
+
 static void limits_cost_a_healthy_run_no_write_and_repeat_no_manual_run(void **state)
 {
     (void)state;
@@ -379,6 +407,7 @@ int run_limit_cases(void)
         CASE(ticks_that_wait_long_behind_a_run_are_recorded_until_they_start),
         CASE(a_newcomer_learns_of_the_ticks_behind_a_delay_unless_all_were_down),
         CASE(a_tick_that_is_asked_for_twice_counts_once_toward_the_backlog),
+        CASE(a_full_backlog_still_runs_if_a_write_outlasts_the_period),
         CASE(limits_cost_a_healthy_run_no_write_and_repeat_no_manual_run),
         CASE(a_run_that_reaches_its_time_limit_has_failed),
         CASE(a_run_that_holds_up_a_tick_is_reported_after_an_hour_and_aborted_after_a_day),

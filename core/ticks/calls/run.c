@@ -93,6 +93,7 @@ static void begin(irx__ticks *ticks, irx__run *run)
     run->start.last_success = irx__last_success(&run->call.job->record);
     irx__call_set_busy(ticks, &run->call, true);
     irx__call_grant(ticks, run);
+    irx__overlap_limit_backlog(run->call.job);
 }
 
 void irx__ticks_explain(irx__ticks *ticks, uint64_t ticket, const char *name, const char *message)

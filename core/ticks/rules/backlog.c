@@ -164,7 +164,7 @@ irx__verdict irx__backlog_choose(irx__ticks *ticks, irx__run *run)
 bool irx__backlog_shares_write(const irx__run *run)
 {
     const irx__run *next = irx__as_run(run->call.next);
-    return run->overlap.is_superseded && next && next->overlap.is_superseded &&
+    return run->overlap.is_skipped && next && next->overlap.is_skipped &&
            next->state == IRX__RUN_WAITING && next->due.tick - next->due.window > run->due.tick &&
            IRX__RULE(TICK_NEWEST_TOGETHER);
 }

@@ -38,6 +38,25 @@ static irx__run *newest_beyond_backlog(const irx__job *job)
     return run;
 }
 
+void irx__overlap_limit_backlog(const irx__job *job)
+{
+    const irx__run *last = irx__last_run(job);
+    if (last && irx__ticks_queue_up(&last->options) && IRX__RULE(TICK_BACKLOG)) {
+        skip_up_to(newest_beyond_backlog(job));
+    }
+}
+
+/* Skips take a write. With a shorter period than that, each new tick would push out the one that is about to start. */
+static bool start_awaits_skips(irx__ticks *ticks, irx__job *job)
+{
+    const irx__run *first = irx__first_run(job);
+    irx_error why;
+    return first->call.is_written && first->overlap.is_skipped && !irx__job_runs_here(job) &&
+           (!job->lock || ticks->port.lock(ticks->port.owner, job->name, job, &job->lock, &why) !=
+                              IRX__LOCK_BUSY) &&
+           IRX__RULE(TICK_BACKLOG_STARTS);
+}
+
 void irx__overlap_admit(irx__ticks *ticks, irx__run *run)
 {
     if (irx__run_skips(run) && run->call.job->lock && ticks->port.doubt) {
@@ -58,8 +77,10 @@ void irx__overlap_admit(irx__ticks *ticks, irx__run *run)
     if (!irx__ticks_queue_up(&run->options) || IRX__LEFT_OUT(TICK_BACKLOG)) {
         return;
     }
+    if (!start_awaits_skips(ticks, run->call.job)) {
+        skip_up_to(newest_beyond_backlog(run->call.job));
+    }
     /* Timers that are late together fire in any order, so this call may not be the newest. */
-    skip_up_to(newest_beyond_backlog(run->call.job));
     const irx__run *next = irx__next_run(run);
     if (next && next->overlap.is_skipped) {
         skip_up_to(run);

@@ -108,7 +108,7 @@ static void it_outlasts_a_reset_and_a_restart_without_an_election(void **state)
 }
 
 /* When the renewal after one that left at 0 is due, with the default pace. */
-static int64_t due_ms_after(int64_t round_trip_ms)
+static int64_t due_ms_after(int64_t round_trip_ms, bool is_serial)
 {
     irx__direct direct = {.state = IRX__DIRECT_HELD, .is_renewing = true, .until_ns = 14000 * MS};
     const irx__direct_facts facts = {.now_ns = round_trip_ms * MS,
@@ -116,6 +116,7 @@ static int64_t due_ms_after(int64_t round_trip_ms)
                                      .lease_ns = 15000 * MS,
                                      .heartbeat_ns = 1000 * MS,
                                      .options = &(irx_engine_options){},
+                                     .is_serial = is_serial,
                                      .needs_no_row = true};
     irx__direct_answer(&direct, &(irx__lock_item){.status = IRX__ITEM_DONE}, &facts, nullptr);
     return direct.due_ns / MS;
@@ -124,9 +125,10 @@ static int64_t due_ms_after(int64_t round_trip_ms)
 static void a_slow_store_gets_fewer_renewals(void **state)
 {
     (void)state;
-    assert_int_equal(due_ms_after(100), 1000);
-    assert_int_equal(due_ms_after(400), 2000);
-    assert_int_equal(due_ms_after(5000), 3000);
+    assert_int_equal(due_ms_after(100, true), 1000);
+    assert_int_equal(due_ms_after(400, true), 2000);
+    assert_int_equal(due_ms_after(5000, true), 3000);
+    assert_int_equal(due_ms_after(800, false), 1000);
 }
 
 #define HELD(name) cmocka_unit_test_setup_teardown(name, begin_held, end_world)

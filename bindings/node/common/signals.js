@@ -5,6 +5,11 @@
 /** @type {WeakMap<AbortSignal, Set<() => void>>} */
 const callbacksOf = new WeakMap();
 
+/** @this {AbortSignal} */
+function callAll() {
+  callbacksOf.get(this)?.forEach((call) => call());
+}
+
 /**
  * Stands for an AbortController and its signal where there may be 100,000: those take kilobytes, and are made only when
  * `signal` is read. onAbort() takes it in place of a signal.
@@ -75,12 +80,16 @@ function onAbort(signal, callback) {
   }
   if ('add' in signal) return signal.add(callback); // a Flag, perhaps of another copy of this package
   const callbacks = callbacksOf.get(signal) ?? new Set();
-  if (!callbacksOf.has(signal)) {
+  if (callbacks.size === 0) {
     callbacksOf.set(signal, callbacks);
-    signal.addEventListener('abort', () => callbacks.forEach((call) => call()), { once: true });
+    signal.addEventListener('abort', callAll, { once: true });
   }
   callbacks.add(callback);
-  return () => void callbacks.delete(callback);
+  return () => {
+    // A listener keeps a signal of any() or timeout() from being collected.
+    if (callbacks.delete(callback) && callbacks.size === 0)
+      signal.removeEventListener('abort', callAll);
+  };
 }
 
 /** Resolves when the signal aborts or the promise settles. @param {AbortSignal} signal @param {Promise<unknown>} promise */

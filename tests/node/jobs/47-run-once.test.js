@@ -132,6 +132,13 @@ describe('in memory', () => {
     assert.deepEqual(await election.runOnce('job', 1, work, { retry: true }), { value: 2 });
   });
 
+  it('leaves no listener on its signal, which would keep that from being collected', async (t) => {
+    const election = await leading(t, { name: freshName(), url: 'memory:' });
+    const { signal } = new AbortController();
+    await Promise.all([1, 2].map((tick) => election.runOnce('job', tick, () => {}, { signal })));
+    assert.deepEqual(require('node:events').getEventListeners(signal, 'abort'), []);
+  });
+
   it('ends a wait at its grace period, its signal or a stop', async (t) => {
     const [leader, follower] = await pair(t, url);
     await assert.rejects(follower.runOnce('job', 1, never, { grace: 50 }), {

@@ -177,7 +177,7 @@ describe('a steady leader', () => {
         );
         await child.line('leads');
         const standby = await started(t, options);
-        await until(() => standby.leader(), 'it knows the leader');
+        await until(() => standby.leader, 'it knows the leader');
         await sleep(12 * STEADY.heartbeat);
         child.kill('SIGSTOP');
         await sleep(500);

@@ -70,7 +70,7 @@ static void no_fault_lets_a_former_owner_past_the_fence(void **state)
     sim_wish wish = {.protocol = IRX_PROTOCOL_LEASE, .takeover = IRX_TAKEOVER_FAST};
     assert_true(sim_kinds_parse("members,network,store,ask,steady,clocks", &wish.kinds));
     sim_report report = {};
-    for (uint64_t seed = 1; seed <= 10 * SEEDS; seed++) {
+    for (uint64_t seed = 1; seed <= UINT64_C(10) * SEEDS; seed++) {
         sim_plan plan;
         sim_plan_draw(&plan, seed, &wish);
         make_fenced(&plan);

@@ -14,7 +14,7 @@ class CaughtUp {
 
   /**
    * @param {{ whenCaughtUp(): number }} handle
-   * @param {{ wait(ticket: number, shape: () => void): Promise<void> }} requests
+   * @param {{ wait(ticket: number): Promise<void> }} requests
    */
   constructor(handle, requests) {
     this.#handle = handle;

@@ -42,7 +42,7 @@ static void take_history(void *to, const irx__etcd_history *history)
                     worries ? advice : NULL, "%s", story);
     } else { /* a young etcd looks like this with or without automatic compaction */
         doctor_tell(s->doctor, "history", worries ? DOCTOR_WARNING : DOCTOR_OK, advice,
-                    "%s; without compaction, one election at the default heartbeat fills it in "
+                    "%s; without compaction, one write per heartbeat fills it in "
                     "about %.1f days",
                     story, days > 0 ? days : 0);
     }

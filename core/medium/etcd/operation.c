@@ -263,9 +263,7 @@ void irx__etcd_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
         return; /* its end is told, or about to be */
     }
     irx__etcd_refresh_beacon(medium, seat, op);
-    if (irx_id_none(irx__etcd_beacon_for(medium, seat, op).beacon)) {
-        irx__etcd_refresh_marker(medium, op);
-    }
+    irx__etcd_refresh_marker(medium, op); /* beside a beacon too: a lock's claim needs it at once */
     irx__etcd_sweep_if_due(medium, mine);
     if (irx__calls_append(&mine->calls, seat, op) != 0) {
         irx__etcd_fail(&medium->lanes[IRX_ETCD_COMMAND], IRX_ENOMEM,

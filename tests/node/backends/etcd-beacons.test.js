@@ -39,10 +39,10 @@ async function setUp(t, more) {
   const revision = async () => (await range('none')).header.revision;
   const quiet = (name = 'shop') =>
     until(async () => (await record(name)).beacon, `${name} names a beacon`);
-  return { server, options, ask, revision, quiet };
+  return { server, options, ask, record, revision, quiet };
 }
 
-/** The first renewals are written, and their marker then runs out. */
+/** The first renewals are written. */
 function stopsAddingRevisions({ revision }) {
   return until(async () => {
     const before = await revision();
@@ -73,6 +73,16 @@ describe('on etcd', { concurrency: true }, () => {
     assert.deepEqual(namesOf(members[0], 'defeated', 'warning', 'error'), []);
     assert.deepEqual(namesOf(members[1], 'elected', 'warning', 'error'), []);
     assert.equal(members[1].leader.id, members[0].id);
+  });
+
+  it("an idle leader's lock names a marker from its claim on, by which others date a crash", async (t) => {
+    const place = await setUp(t);
+    const leader = await leading(t, place.options);
+    await place.quiet();
+    await sleep(BOUND);
+    await leader.withLock('key', async () =>
+      assert.ok((await place.record('shop.lock.key')).marker),
+    );
   });
 
   it('leases that end early admit no second leader', async (t) => {
